@@ -105,3 +105,24 @@ func ValidateStep(step time.Duration) error {
 	}
 	return nil
 }
+
+// SeriesOfMinutes returns the mean and the highest one of the readings in each bucket of
+// [DefaultStep]. The readings are a minute apart, and an unknown one is NaN.
+func SeriesOfMinutes(start time.Time, readings []float64) *Series {
+	const minutes = int(DefaultStep / time.Minute)
+	s := &Series{Start: start.UTC().Truncate(DefaultStep), Step: DefaultStep}
+	for first := -int(start.Sub(s.Start) / time.Minute); first < len(readings); first += minutes {
+		sum, highest, known := 0., math.NaN(), 0
+		for _, v := range readings[max(0, first):min(first+minutes, len(readings))] {
+			if math.IsNaN(v) {
+				continue
+			}
+			sum, known = sum+v, known+1
+			if !(v <= highest) {
+				highest = v
+			}
+		}
+		s.Mean, s.Max = append(s.Mean, min(sum/float64(known), highest)), append(s.Max, highest) // NaN if none is known
+	}
+	return s
+}

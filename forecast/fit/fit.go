@@ -1,5 +1,5 @@
-// Package fit trains the weights of forecast/network with Gorgonia. It is
-// the only package that links Gorgonia.
+// Package fit trains the weights of forecast/network and forecast/nowcast with Gorgonia.
+// It is the only package that links Gorgonia.
 package fit
 
 import (
@@ -163,14 +163,14 @@ func train1(ctx context.Context, train, validate *Rows, levels []float64, initia
 			if err := ctx.Err(); err != nil {
 				return nil, 0, err
 			}
-			rate := highest * .5 * (1 + math.Cos(math.Pi*float64(steps)/float64(total)))
+			rate := falling(highest, steps, total)
 			m.load(train, order[b*m.batch:(b+1)*m.batch])
 			if err := m.step(rate); err != nil {
 				return nil, 0, fmt.Errorf("training step %d: %w", steps, err)
 			}
 			steps++
 		}
-		m.save(w)
+		m.save(w.Parts())
 		loss := Loss(w, levels, validate)
 		if loss < least {
 			least, best = loss, w.Clone()
@@ -178,6 +178,11 @@ func train1(ctx context.Context, train, validate *Rows, levels []float64, initia
 		done(loss)
 	}
 	return best, steps, nil
+}
+
+// falling returns the learning rate of a step. It falls to zero as a cosine.
+func falling(highest float64, step, steps int) float64 {
+	return highest * .5 * (1 + math.Cos(math.Pi*float64(step)/float64(steps)))
 }
 
 // shrink returns a network between the trained one and its start, or the bank, and its
@@ -289,6 +294,7 @@ type machine struct {
 	inputs   []input
 	weights  gorgonia.Nodes
 	home     [][]float32 // the target of the weight decay
+	decay    float64     // see weightDecay
 	adam     []moments
 	steps    int
 	offsets  []float64 // of one example
@@ -368,6 +374,13 @@ func (b *builder) constant(name string, rows, cols int, value func(i, j int) flo
 
 func one(int, int) float32 { return 1 }
 
+func oneIf(b bool) float32 {
+	if b {
+		return 1
+	}
+	return 0
+}
+
 // building is locked while a graph is built, because all graphs share the constants of
 // Gorgonia, and the differentiation writes to them.
 var building sync.Mutex
@@ -376,7 +389,7 @@ func newMachine(w *network.Weights, batch int) (*machine, error) {
 	building.Lock()
 	defer building.Unlock()
 	q := len(w.Levels)
-	m := &machine{batch: batch, q: q, levels: w.Levels, graph: gorgonia.NewGraph(), offsets: make([]float64, q)}
+	m := &machine{batch: batch, q: q, levels: w.Levels, graph: gorgonia.NewGraph(), offsets: make([]float64, q), decay: weightDecay}
 	b := &builder{graph: m.graph}
 	for _, in := range []struct {
 		name string
@@ -385,19 +398,12 @@ func newMachine(w *network.Weights, batch int) (*machine, error) {
 		{"features", network.NumFeatures}, {"prior", bank.Count}, {"differences", bank.Count},
 		{"lower", q}, {"upper", q}, {"spread", 1}, {"actual", q}, {"weight", q},
 	} {
-		data := make([]float32, in.rows*batch)
-		node, value := b.matrix(in.name, in.rows, batch, data)
-		m.inputs = append(m.inputs, input{node, value, data})
+		m.input(b, in.name, in.rows)
 	}
 	in := func(k int) *gorgonia.Node { return m.inputs[k].node }
 	parts := map[string]*gorgonia.Node{}
 	for _, p := range w.Parts() {
-		data := make([]float32, len(p.Data))
-		transpose(data, p.Data, p.Rows, p.Cols)
-		n, _ := b.matrix(p.Name, p.Cols, p.Rows, data)
-		parts[p.Name] = n
-		m.weights = append(m.weights, n)
-		m.home = append(m.home, slices.Clone(data))
+		parts[p.Name] = m.learn(b, p)
 	}
 
 	// A bias is a product with a row of ones, and a row becomes a matrix as a product with
@@ -406,12 +412,7 @@ func newMachine(w *network.Weights, batch int) (*machine, error) {
 	ones := b.constant("ones", 1, batch, one)
 	overCandidates, overLevels := b.constant("over candidates", 1, bank.Count, one), b.constant("over levels", q, 1, one)
 	pick := func(name string, rows, first int) *gorgonia.Node {
-		return b.constant(name, rows, network.NumOutputs, func(i, j int) float32 {
-			if j == first+i {
-				return 1
-			}
-			return 0
-		})
+		return b.constant(name, rows, network.NumOutputs, func(i, j int) float32 { return oneIf(j == first+i) })
 	}
 	hidden := b.one(gorgonia.Rectify, b.add(b.mul(parts["hidden"], in(inFeatures)), b.mul(parts["hidden-bias"], ones)))
 	z := b.add(b.add(b.mul(parts["direct"], in(inFeatures)), b.mul(parts["bias"], ones)), b.mul(parts["output"], hidden))
@@ -421,28 +422,49 @@ func newMachine(w *network.Weights, batch int) (*machine, error) {
 	point = b.add(point, b.times(in(inSpread), b.mul(pick("shift", 1, bank.Count+2), z)))
 	lower := b.mul(overLevels, b.one(gorgonia.Exp, b.mul(pick("below", 1, bank.Count), z)))
 	upper := b.mul(overLevels, b.one(gorgonia.Exp, b.mul(pick("above", 1, bank.Count+1), z)))
-	quantile := b.add(b.mul(overLevels, point), b.add(b.times(in(inLower), lower), b.times(in(inUpper), upper)))
-	m.output = quantile
+	m.output = b.add(b.mul(overLevels, point), b.add(b.times(in(inLower), lower), b.times(in(inUpper), upper)))
+	return m, m.minimize(b, in(inActual), in(inWeight))
+}
 
+// input adds an input with a number of values for each example.
+func (m *machine) input(b *builder, name string, rows int) *gorgonia.Node {
+	data := make([]float32, rows*m.batch)
+	node, value := b.matrix(name, rows, m.batch, data)
+	m.inputs = append(m.inputs, input{node, value, data})
+	return node
+}
+
+// learn adds a matrix that the steps change.
+func (m *machine) learn(b *builder, p network.Part) *gorgonia.Node {
+	data := make([]float32, len(p.Data))
+	transpose(data, p.Data, p.Rows, p.Cols)
+	n, _ := b.matrix(p.Name, p.Cols, p.Rows, data)
+	m.weights = append(m.weights, n)
+	m.home = append(m.home, slices.Clone(data))
+	return n
+}
+
+// minimize completes the graph with the weighted loss of the output, and its gradients.
+func (m *machine) minimize(b *builder, actual, weight *gorgonia.Node) error {
 	// Pinball loss of e = actual - quantile: 0.5|e| + (tau-0.5) e.
-	tau := b.constant("tau", q, batch, func(i, _ int) float32 { return float32(w.Levels[i] - .5) })
-	half := b.constant("half", q, batch, func(int, int) float32 { return .5 })
-	e := b.two(gorgonia.Sub, in(inActual), quantile)
-	loss := b.times(in(inWeight), b.add(b.times(half, b.one(gorgonia.Abs, e)), b.times(tau, e)))
+	tau := b.constant("tau", m.q, m.batch, func(i, _ int) float32 { return float32(m.levels[i] - .5) })
+	half := b.constant("half", m.q, m.batch, func(int, int) float32 { return .5 })
+	e := b.two(gorgonia.Sub, actual, m.output)
+	loss := b.times(weight, b.add(b.times(half, b.one(gorgonia.Abs, e)), b.times(tau, e)))
 	mean := b.one(func(n *gorgonia.Node) (*gorgonia.Node, error) { return gorgonia.Mean(n) }, loss)
 	if b.err != nil {
-		return nil, b.err
+		return b.err
 	}
 	gradients, err := gorgonia.Grad(mean, m.weights...)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	m.results = append(gradients, mean)
 	m.restart()
 	for _, h := range m.home {
 		m.adam = append(m.adam, moments{make([]float32, len(h)), make([]float32, len(h))})
 	}
-	return m, nil
+	return nil
 }
 
 // restart makes the machine for the current graph, with only those nodes that the results
@@ -554,7 +576,7 @@ func (m *machine) step(rate float64) error {
 			}
 			a.mean[i] += (1 - beta1) * (g - a.mean[i])
 			a.square[i] += (1 - beta2) * (g*g - a.square[i])
-			w[i] -= scale*a.mean[i]/(float32(math.Sqrt(float64(a.square[i]*root)))+epsilon) + float32(rate*weightDecay)*(w[i]-m.home[k][i])
+			w[i] -= scale*a.mean[i]/(float32(math.Sqrt(float64(a.square[i]*root)))+epsilon) + float32(rate*m.decay)*(w[i]-m.home[k][i])
 			grad[i] = 0
 		}
 	}
@@ -562,9 +584,9 @@ func (m *machine) step(rate float64) error {
 	return nil
 }
 
-// save copies the weights of the graph into w.
-func (m *machine) save(w *network.Weights) {
-	for i, p := range w.Parts() {
+// save copies the weights of the graph into the matrices of a network.
+func (m *machine) save(parts []network.Part) {
+	for i, p := range parts {
 		transpose(p.Data, m.weights[i].Value().Data().([]float32), p.Cols, p.Rows)
 	}
 }

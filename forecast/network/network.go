@@ -39,7 +39,8 @@ type Matrix struct {
 	Data       []float32
 }
 
-func newMatrix(rows, cols int) Matrix { return Matrix{rows, cols, make([]float32, rows*cols)} }
+// NewMatrix returns a matrix of zeros.
+func NewMatrix(rows, cols int) Matrix { return Matrix{rows, cols, make([]float32, rows*cols)} }
 
 // Weights are the weights of a trained network. The inputs lead to the outputs both
 // directly and through a layer of rectified units:
@@ -59,8 +60,8 @@ type Weights struct {
 // 2015). Those out of them are 0.
 func New(levels []float64, hidden int, normal func() float64) *Weights {
 	w := &Weights{
-		Levels: slices.Clone(levels), Direct: newMatrix(NumFeatures, NumOutputs), Bias: newMatrix(1, NumOutputs),
-		Hidden: newMatrix(NumFeatures, hidden), HiddenBias: newMatrix(1, hidden), Output: newMatrix(hidden, NumOutputs),
+		Levels: slices.Clone(levels), Direct: NewMatrix(NumFeatures, NumOutputs), Bias: NewMatrix(1, NumOutputs),
+		Hidden: NewMatrix(NumFeatures, hidden), HiddenBias: NewMatrix(1, hidden), Output: NewMatrix(hidden, NumOutputs),
 	}
 	for i := range w.Hidden.Data {
 		w.Hidden.Data[i] = float32(normal() * math.Sqrt(2/float64(NumFeatures)))
@@ -216,14 +217,21 @@ func multiply(x, matrix, out []float32) {
 func (w *Weights) Validate() error {
 	units := w.Hidden.Cols
 	for i, shape := range [][2]int{{NumFeatures, NumOutputs}, {1, NumOutputs}, {NumFeatures, units}, {1, units}, {units, NumOutputs}} {
-		p := w.Parts()[i]
-		if p.Rows != shape[0] || p.Cols != shape[1] || len(p.Data) != p.Rows*p.Cols {
-			return schemas.Errorf(schemas.CodeInvalidData, "network part %q must be %d x %d, but is %d x %d with %d values", p.Name, shape[0], shape[1], p.Rows, p.Cols, len(p.Data))
+		if err := w.Parts()[i].Validate(shape[0], shape[1]); err != nil {
+			return err
 		}
-		for _, v := range p.Data {
-			if v-v != 0 {
-				return schemas.Errorf(schemas.CodeInvalidData, "network part %q must have finite weights, but has %v", p.Name, v)
-			}
+	}
+	return nil
+}
+
+// Validate returns an error if the matrix has another shape or is not finite.
+func (p Part) Validate(rows, cols int) error {
+	if p.Rows != rows || p.Cols != cols || len(p.Data) != p.Rows*p.Cols {
+		return schemas.Errorf(schemas.CodeInvalidData, "network part %q must be %d x %d, but is %d x %d with %d values", p.Name, rows, cols, p.Rows, p.Cols, len(p.Data))
+	}
+	for _, v := range p.Data {
+		if v-v != 0 {
+			return schemas.Errorf(schemas.CodeInvalidData, "network part %q must have finite weights, but has %v", p.Name, v)
 		}
 	}
 	return nil
@@ -249,23 +257,37 @@ func float32Bytes(v []float32) []byte {
 
 // Encode writes the weights as a safetensors file. Equal weights give equal
 // bytes.
-func (w *Weights) Encode() ([]byte, error) {
+func (w *Weights) Encode() ([]byte, error) { return EncodeParts(FeatureSet, w.Levels, w.Parts()) }
+
+// EncodeParts writes the matrices of any network as a safetensors file, with the name of its
+// features and the levels of its quantiles.
+func EncodeParts(featureSet string, of []float64, parts []Part) ([]byte, error) {
 	data := map[string]tensor{}
-	for _, p := range w.Parts() {
+	for _, p := range parts {
 		data[p.Name] = tensor{[]uint64{uint64(p.Rows), uint64(p.Cols)}, float32Bytes(p.Data)}
 	}
-	levels := make([]string, len(w.Levels))
-	for i, l := range w.Levels {
+	levels := make([]string, len(of))
+	for i, l := range of {
 		levels[i] = strconv.FormatFloat(l, 'g', -1, 64)
 	}
 	// There is one entry only, because the library writes the entries in the order of a
 	// map.
-	return safetensors.Serialize(data, map[string]string{"self-scaling": FeatureSet + ";" + strings.Join(levels, ",")})
+	return safetensors.Serialize(data, map[string]string{"self-scaling": featureSet + ";" + strings.Join(levels, ",")})
 }
 
 // Decode reads the output of [Weights.Encode]. For other data, it returns an error with the
 // code invalid_data.
 func Decode(data []byte) (*Weights, error) {
+	w := &Weights{}
+	var err error
+	if w.Levels, err = DecodeParts(data, FeatureSet, w.Parts()); err != nil {
+		return nil, err
+	}
+	return w, w.Validate()
+}
+
+// DecodeParts reads the output of [EncodeParts] into matrices, and returns the levels.
+func DecodeParts(data []byte, featureSet string, parts []Part) (levels []float64, err error) {
 	n, meta, err := safetensors.ReadMetadata(data)
 	if err != nil || n > uint64(len(data)) {
 		return nil, schemas.Errorf(schemas.CodeInvalidData, "network weights must be a safetensors file: %v", err)
@@ -275,25 +297,24 @@ func Decode(data []byte) (*Weights, error) {
 		return nil, schemas.Errorf(schemas.CodeInvalidData, "network weights must be a safetensors file: %w", err)
 	}
 	set, list, _ := strings.Cut(meta.Metadata()["self-scaling"], ";")
-	if set != FeatureSet {
-		return nil, schemas.Errorf(schemas.CodeInvalidData, "network weights must be for the features %q, but are for %q", FeatureSet, set)
+	if set != featureSet {
+		return nil, schemas.Errorf(schemas.CodeInvalidData, "network weights must be for the features %q, but are for %q", featureSet, set)
 	}
-	w := &Weights{}
 	for _, s := range strings.Split(list, ",") {
 		l, err := strconv.ParseFloat(s, 64)
 		if err != nil || !(l > 0 && l < 1) {
 			return nil, schemas.Errorf(schemas.CodeInvalidData, "network weights: levels must be between 0 and 1, but one is %q", s)
 		}
-		w.Levels = append(w.Levels, l)
+		levels = append(levels, l)
 	}
-	for _, p := range w.Parts() {
+	for _, p := range parts {
 		t, ok := file.Tensor(p.Name)
 		if !ok || t.DType() != safetensors.F32 || len(t.Shape()) != 2 || t.Shape()[0] > maxSide || t.Shape()[1] > maxSide {
 			return nil, schemas.Errorf(schemas.CodeInvalidData, "network weights: %q must be a float32 matrix of at most %d x %d", p.Name, maxSide, maxSide)
 		}
 		p.Rows, p.Cols, p.Data = int(t.Shape()[0]), int(t.Shape()[1]), floats(t.Data())
 	}
-	return w, w.Validate()
+	return levels, nil
 }
 
 // maxSide is the largest side of a matrix in a file.

@@ -8,9 +8,11 @@ import (
 	"sync"
 
 	"github.com/self-scaling/self-scaling/forecast/network"
+	"github.com/self-scaling/self-scaling/forecast/nowcast"
 )
 
 //go:generate go run ./generate
+//go:generate go run ./generate/nowcast
 
 //go:embed weights.safetensors
 var file []byte
@@ -19,11 +21,20 @@ var file []byte
 func Encoded() []byte { return file }
 
 // Weights returns the weights. They must not be changed.
-var Weights = sync.OnceValue(func() *network.Weights {
-	w, err := network.Decode(file)
-	if err != nil {
-		// The file is part of the program: TestTheWeightsThatShipAreValid holds it.
-		panic(err)
-	}
-	return w
-})
+var Weights = decoded(network.Decode, file)
+
+//go:embed nowcast.safetensors
+var nowcastFile []byte
+
+// Nowcast returns the weights that forecast the next minutes. They must not be changed.
+var Nowcast = decoded(nowcast.Decode, nowcastFile)
+
+func decoded[W any](decode func([]byte) (W, error), data []byte) func() W {
+	return sync.OnceValue(func() W {
+		w, err := decode(data)
+		if err != nil {
+			panic(err) // the file is part of the program, and the tests read it
+		}
+		return w
+	})
+}

@@ -1,0 +1,72 @@
+package schemas
+
+import "time"
+
+// Live is the part of a decision that lets the controller compute a live floor: a floor from the
+// CPU usage of the last minutes. The autoscaler gets the higher one of the live floor and the floor
+// of the decision.
+type Live struct {
+	// Price is the price of a minute with too few pods, in minutes of one pod.
+	Price float64 `json:"price"`
+	// PerPod is the usage that one pod serves, in cores.
+	PerPod float64 `json:"perPod"`
+	// MaxReplicas is the highest live floor.
+	MaxReplicas int32  `json:"maxReplicas"`
+	Rhythm      Rhythm `json:"rhythm"`
+}
+
+// Keep returns what stays of a live floor under a new decision. The floor before may be nil. The
+// result is nil if l is: the decision then allows no live floors.
+func (l *Live) Keep(before *LiveFloor) *LiveFloor {
+	switch {
+	case l == nil:
+		return nil
+	case before == nil:
+		return &LiveFloor{}
+	case before.Replicas > l.MaxReplicas:
+		return &LiveFloor{l.MaxReplicas, "the newest decision allows no more"}
+	}
+	return before
+}
+
+// RhythmBuckets is the number of buckets of a [Rhythm]. The first one is the newest one that
+// was measured.
+const RhythmBuckets = 5
+
+// Rhythm is what a week of usage says about the next hour. A rise is the peak of a bucket minus
+// the mean of the bucket before, or 0 if that is negative.
+type Rhythm struct {
+	// Start is the start of the first bucket. Each bucket lasts [DefaultStep].
+	Start time.Time `json:"start"`
+	// Mean is the mean usage of the week.
+	Mean float32 `json:"mean"`
+	// HoursPeak, DayPeak and WeekPeak are the highest readings of four hours, a day and the week.
+	HoursPeak float32 `json:"hoursPeak"`
+	DayPeak   float32 `json:"dayPeak"`
+	WeekPeak  float32 `json:"weekPeak"`
+	// HoursRise is the mean rise of the last four hours.
+	HoursRise float32 `json:"hoursRise"`
+	// Growth has rises relative to the usage before them: the mean of the last day, and the 0.5,
+	// 0.9 and 0.98 quantiles of the week.
+	Growth [4]float32 `json:"growth"`
+	// Drift is the mean difference between the last day and the day before it.
+	Drift float32 `json:"drift"`
+
+	// The other fields describe the time of each bucket on the earlier days. Means, Peaks and Rises
+	// are medians over the days.
+	Means [RhythmBuckets]float32 `json:"means"`
+	Peaks [RhythmBuckets]float32 `json:"peaks"`
+	Rises [RhythmBuckets]float32 `json:"rises"`
+	// Highest is the highest peak of these days, and Newest the peak of the newest one.
+	Highest [RhythmBuckets]float32 `json:"highest"`
+	Newest  [RhythmBuckets]float32 `json:"newest"`
+	// NearRises is the mean rise within half an hour of that time.
+	NearRises [RhythmBuckets]float32 `json:"nearRises"`
+}
+
+// LiveFloor is a floor from the usage of the last minutes. The zero value is no floor.
+type LiveFloor struct {
+	Replicas int32
+	// Message explains the number.
+	Message string
+}
