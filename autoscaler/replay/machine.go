@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -199,7 +200,8 @@ func (m *Machine) settle() {
 		old := 1
 		for ; old < len(m.pods); old++ {
 			p := &m.pods[old]
-			if p.Ready != hpa.Ready || m.readyAt[old] > seen || p.Started+m.config.HPA.CPUInitializationPeriod > m.now {
+			starting := p.Started+m.config.HPA.CPUInitializationPeriod > m.now && m.readyAt[old]+m.config.MetricsWindow > seen
+			if p.Ready != hpa.Ready || m.readyAt[old] > seen || starting {
 				break
 			}
 			m.pods[0].Alike += 1 + p.Alike
@@ -209,7 +211,7 @@ func (m *Machine) settle() {
 			m.readyAt = append(m.readyAt[:1], m.readyAt[old:]...)
 		}
 	}
-	if m.same++; m.past[(m.next+len(m.past)-1)%len(m.past)] != m.ready {
+	if m.same++; m.past[cmp.Or(m.next, len(m.past))-1] != m.ready {
 		m.same = 1
 	}
 	m.past[m.next] = m.ready
