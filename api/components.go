@@ -85,7 +85,7 @@ func (s *Server) component(r *roster, i int32, summary bool) ([]byte, error) {
 	}
 	lost := f.lost
 	if f.decided != nil {
-		floor := f.decided.FloorAt(s.config.Clock.Now())
+		floor := floorOf(c, f.decided, s.config.Clock.Now())
 		body = splice(body, "floor", strconv.AppendInt(nil, int64(floor), 10))
 		lost = lost && *c.AutoscalerMin < floor
 	}

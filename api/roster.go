@@ -81,7 +81,7 @@ func (s *Server) roster() *roster {
 			d := &newest[0]
 			f.decided = d
 			f.lost = d.Applied && d.Reason.HasFloor() && c.AutoscalerMin != nil && *c.AutoscalerMin < lowest(d, c.AutoscalerAt) && c.AutoscalerAt.After(d.Made.Add(writing))
-			f.raised = d.Applied && !f.lost && d.FloorAt(now) > c.Policy.MinReplicas
+			f.raised = d.Applied && !f.lost && floorOf(c, d, now) > c.Policy.MinReplicas
 			f.attention = f.attention || d.Reason.WantsAttention()
 			f.rise = d.RiseAfter(now)
 		}
@@ -107,6 +107,14 @@ func (s *Server) roster() *roster {
 	r.overview.Rises = next(r.overview.Rises)
 	s.newest.Store(r)
 	return r
+}
+
+// floorOf returns the floor of a component: that of its decision, or its live floor if that is higher.
+func floorOf(c *component, d *view.Newest, now time.Time) int32 {
+	if c.LiveFloor != nil && c.Policy.Mode == schemas.Auto && now.Before(d.Expires) {
+		return max(d.FloorAt(now), min(c.LiveFloor.Replicas, c.Policy.MaxReplicas))
+	}
+	return d.FloorAt(now)
 }
 
 // lowest returns the lowest floor that an autoscaler may have at an instant. The controller

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -9,7 +10,7 @@ import (
 
 // Cluster is the cluster that a controller works on. Package controller/cluster/clusterstate implements
 // it for Kubernetes. All methods return soon after their context ends. The controller may call them
-// again after an error. ReconcileFloors may run at the same time as another method.
+// again after an error. ReconcileFloors and SetLiveFloors may run at the same time as another method.
 type Cluster interface {
 	// Discover returns the components, sorted. It creates a policy with the mode Shadow for
 	// each service that has none.
@@ -24,6 +25,10 @@ type Cluster interface {
 	// restores a floor that somebody removed before it expired, and writes the next floor of a
 	// decision when its time has come. It continues after an error and returns what it did.
 	ReconcileFloors(ctx context.Context, now time.Time, keep func(schemas.ComponentID) bool) (Reconciled, error)
+	// SetLiveFloors writes the live floors of the components whose decisions allow them. A component
+	// without an entry has none. It returns the number of autoscalers that it changed, and may leave
+	// some for the next call.
+	SetLiveFloors(ctx context.Context, now time.Time, floors map[schemas.ComponentID]schemas.LiveFloor) (int, error)
 }
 
 // Reconciled is the result of [Cluster.ReconcileFloors].
@@ -54,6 +59,8 @@ type Component struct {
 	// Floor is the current floor, if there is one, and Expires is the time at which it ends.
 	Floor   *int32
 	Expires time.Time
+	// Live is the live floor in the autoscaler. It is nil if the component may have none.
+	Live *schemas.LiveFloor
 	// Held says that the autoscaler has the record of a floor, which may be the user's own number for
 	// now. Least and Most are the user's own bounds.
 	Held        bool
@@ -112,6 +119,10 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 		}
 		if decision.Reason.HasFloor() {
 			floor := decision.FloorAt(now)
+			if c.Live != nil && c.Live.Replicas > floor {
+				floor = c.Live.Replicas
+				s.Message = fmt.Sprintf("the live floor is %d: %s; %s", floor, c.Live.Message, s.Message)
+			}
 			s.Asked = &floor
 		}
 		if decision.Reason.UsesForecast() && decision.Reason != schemas.FloorAnnounced {

@@ -15,6 +15,8 @@
 //	             a change       somebody has removed; writes the next floor of a decision when
 //	                            its time has come. It needs only the cluster, and works while
 //	                            Argo and the store do not.
+//	live         after each     computes and writes the floors that the usage of the last minutes
+//	             reading        asks for, see package live
 //	components   every minute,  creates a policy for each new service; updates the status of
 //	             and soon after policies; finds components that were switched on
 //	             a change
@@ -77,6 +79,11 @@ type Config struct {
 	// components then run soon. It is optional.
 	Changed <-chan struct{}
 
+	// Usage has the readings for live floors, and Measured receives a value when it has new ones.
+	// Both are optional.
+	Usage    Usage
+	Measured <-chan struct{}
+
 	// Notify receives the changes of state that matter to an operator. It is optional, and must
 	// not block.
 	Notify  func(Notice)
@@ -109,6 +116,8 @@ type Controller struct {
 	ledger   balance.Ledger
 	missing  missing // belongs to the task components
 	balanced time.Time
+	// followers belong to the task live.
+	followers map[schemas.ComponentID]*follower
 
 	mu    sync.Mutex
 	facts facts // from the last turn of the task store
@@ -163,6 +172,9 @@ func New(c Config) (*Controller, error) {
 		{name: "accuracy", every: reviewInterval, timeout: reviewTimeout, turn: x.review},
 		{name: "runs", every: runsInterval, timeout: time.Minute, turn: runs.turn},
 	}
+	if c.Usage != nil {
+		x.tasks = append(x.tasks, x.task("live", x.live))
+	}
 	if c.Retention != nil {
 		if err := c.Retention.Validate(); err != nil {
 			return nil, fmt.Errorf("retention: %w", err)
@@ -199,12 +211,16 @@ const pause = time.Second
 // run that writes many floors makes many changes.
 const componentsRest = 5 * time.Second
 
-// follow runs the tasks guard and components soon after each change in the cluster.
+// follow runs the tasks guard and components soon after each change in the cluster, and the task live
+// after each reading.
 func (c *Controller) follow(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-c.config.Measured:
+			c.kick("live")
+			continue
 		case <-c.config.Changed:
 		}
 		timer := c.config.Clock.NewTimer(pause)

@@ -27,6 +27,8 @@ type Metrics struct {
 	omitted        *prometheus.GaugeVec
 	floorReleases  *prometheus.CounterVec
 	statusWrites   prometheus.Counter
+	liveFloors     *prometheus.GaugeVec
+	liveWrites     prometheus.Counter
 	floorMoves     prometheus.Counter
 	decisions      *prometheus.CounterVec
 	samplesUntil   *prometheus.GaugeVec
@@ -86,6 +88,8 @@ func NewMetrics(limit int) *Metrics {
 	m.omitted = gauge("components_without_series", "Components beyond the limit of those that have series of their own.")
 	m.floorReleases = counter("floors_released_total", "Floors that the controller took back, by cause: expired, unmanaged, or yielded to an autoscaler of the user's.", "cause")
 	m.floorMoves = counter("floor_moves_total", "Floors that were changed between two runs, because the newest forecast asks for another one from then on.").WithLabelValues()
+	m.liveFloors = gauge("live_floors", "Components that may have a live floor, by whether their usage of the last minutes is known or unknown.", "usage")
+	m.liveWrites = counter("live_floor_writes_total", "Changes of live floors that were written to autoscalers.").WithLabelValues()
 	m.statusWrites = counter("policy_status_writes_total", "Policies whose status was written.").WithLabelValues()
 	m.decisions = counter("decisions_total", "Decisions about components, by what became of them (Applied, Shadow, None, Error) and reason.", "action", "reason")
 	m.samplesUntil = gauge("samples_until_timestamp_seconds", "End of the newest bucket that was measured.")
@@ -303,4 +307,11 @@ func (m *Metrics) ended(r *workflows.Run) {
 
 func (m *Metrics) submitted(pipeline, trigger string) {
 	m.runsSubmitted.WithLabelValues(pipeline, trigger).Inc()
+}
+
+// followed records a turn of the task live.
+func (m *Metrics) followed(known, unknown, written int) {
+	m.liveFloors.WithLabelValues("known").Set(float64(known))
+	m.liveFloors.WithLabelValues("unknown").Set(float64(unknown))
+	m.liveWrites.Add(float64(written))
 }

@@ -43,6 +43,7 @@ type cluster struct {
 	reconciles int
 	restored   []schemas.ComponentID // by each ReconcileFloors
 	next       time.Time             // the next move, as each ReconcileFloors returns it
+	live       map[schemas.ComponentID]schemas.LiveFloor
 	down       bool
 }
 
@@ -84,6 +85,13 @@ func (c *cluster) ReconcileFloors(_ context.Context, now time.Time, keep func(sc
 		}
 	}
 	return t, nil
+}
+
+func (c *cluster) SetLiveFloors(_ context.Context, _ time.Time, floors map[schemas.ComponentID]schemas.LiveFloor) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.live = floors
+	return len(floors), nil
 }
 
 // floors spells the floors in force.
@@ -197,6 +205,7 @@ func (r *runner) ids() []string {
 type world struct {
 	applied bool // of the decisions
 	moves   []schemas.Move
+	live    *schemas.Live
 	*testing.T
 	clock     *clocktesting.FakeClock
 	cluster   *cluster
@@ -346,7 +355,7 @@ func (w *world) decide(reason schemas.Reason, n int32, components ...string) {
 	for _, name := range components {
 		s.Decisions = append(s.Decisions, schemas.Decision{
 			Component: web(name), Time: now, Run: s.Run, Policy: schemas.DefaultPolicy(), From: now, To: now.Add(time.Hour),
-			MinReplicas: n, Moves: w.moves, MaxReplicas: 10, Reason: reason, Message: "because " + string(reason), Expires: now.Add(time.Hour), Applied: w.applied,
+			MinReplicas: n, Moves: w.moves, Live: w.live, MaxReplicas: 10, Reason: reason, Message: "because " + string(reason), Expires: now.Add(time.Hour), Applied: w.applied,
 		})
 	}
 	_, _, err := forecasts.Write(w.Context(), w.store, "test", s, nil)

@@ -1,6 +1,7 @@
 package schemas
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -11,6 +12,9 @@ type Outcome struct {
 	// Quantile is the level of the forecast of the peak that the floor covers. 0 means
 	// that there is no floor.
 	Quantile float64 `json:"quantile"`
+	// LivePrice is the price of a minute with too few pods for live floors, in minutes of all pods.
+	// 0 means that there are none.
+	LivePrice float64 `json:"livePrice,omitempty"`
 	// Target is the target CPU utilization of the autoscaler, as a share of the request. 0
 	// means that it has none.
 	Target float64 `json:"target,omitempty"`
@@ -37,9 +41,18 @@ type Choice struct {
 	// Best is the best floor with the best target. It is equal to Floor if no other target
 	// is better.
 	Best Outcome `json:"best"`
+	// Fallback is the best floor without live floors, with the target that the autoscaler has. It
+	// applies while there can be none. It is nil if the choice has not tried live floors.
+	Fallback *Outcome `json:"fallback,omitempty"`
 	// Worse says how the component was worse off for a week than with its autoscaler alone,
 	// if that was the case. Floor and Best are then more careful than the replay suggests.
 	Worse string `json:"worse,omitempty"`
+}
+
+// WithoutLive returns the choice for a time without live floors.
+func (c *Choice) WithoutLive() *Choice {
+	floor := *cmp.Or(c.Fallback, &c.Alone)
+	return &Choice{Days: c.Days, Alone: c.Alone, Floor: floor, Best: floor, Worse: c.Worse}
 }
 
 // Explain says what the replay shows.

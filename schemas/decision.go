@@ -203,6 +203,8 @@ type Decision struct {
 	// floor between runs. Each one holds until the next. Only after the time of the next decision,
 	// one may be above MinReplicas.
 	Moves Moves `json:"moves,omitempty"`
+	// Live lets the controller raise the floor by the usage of the last minutes. It is nil if it may not.
+	Live *Live `json:"live,omitempty"`
 	// MaxReplicas is the ceiling: the operator's own, unless a profile says
 	// otherwise.
 	MaxReplicas int32  `json:"maxReplicas"`

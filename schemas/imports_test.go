@@ -70,7 +70,8 @@ var ours = map[string][]string{
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/pretrained"},
 	"autoscaler/balance":           {"schemas", "schemas/columnar", "autoscaler/replay", "autoscaler/hpa", "store/..."},
-	"autoscaler/tuning":            {"schemas", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
+	"autoscaler/live":              {"schemas", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
+	"autoscaler/tuning":            {"schemas", "autoscaler/framework", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
 	// Steps never import each other: they meet in the store.
 	"jobs":           {"schemas", "workflows", "store/artifact"},
@@ -80,7 +81,7 @@ var ours = map[string][]string{
 	"jobs/inference": {"schemas", "store/...", "jobs", "autoscaler/framework/...", "autoscaler/tuning"},
 
 	// The loop, over interfaces: no client of a cluster.
-	"controller":              {"schemas", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "controller/schedule", "controller/accuracy", "autoscaler/balance", "autoscaler/tuning"},
+	"controller":              {"schemas", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "controller/schedule", "controller/accuracy", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
 	"controller/schedule":     {"schemas"},                                                       // arithmetic only
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// What was forecast against what came, read from the store.

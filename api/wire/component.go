@@ -29,7 +29,8 @@ type Component struct {
 	Owned           bool               `json:"owned,omitempty" doc:"Whether self-scaling created that autoscaler"`
 	AutoscalerMin   *int32             `json:"autoscalerMinReplicas,omitempty" doc:"The present minReplicas of that autoscaler"`
 	AutoscalerAt    time.Time          `json:"-"` // when that number was read
-	Floor           *int32             `json:"floor,omitempty" doc:"The present floor, as the newest decision wants it. In mode Shadow, it is not written"`
+	Floor           *int32             `json:"floor,omitempty" doc:"The present floor: that of the newest decision, or the live floor if that is higher. In mode Shadow, it is not written"`
+	LiveFloor       *LiveFloor         `json:"liveFloor,omitempty" doc:"The floor that the usage of the last minutes asks for; absent if the component may have none"`
 	FloorLost       bool               `json:"floorLost,omitempty" doc:"Whether the floor of the newest decision was written, and is no longer in the autoscaler"`
 	CurrentReplicas *int32             `json:"currentReplicas,omitempty" doc:"The number of replicas in the spec of the workload or, without a cluster, the last known number"`
 	Requests        map[string]float64 `json:"requests,omitempty" doc:"The requests of one pod: cpu in cores, memory in bytes. A resource without a request is absent"`

@@ -31,6 +31,7 @@ type Decision struct {
 	PreviousSince    *time.Time        `json:"previousSince,omitempty" doc:"The time when that floor was first set"`
 	MinReplicas      int32             `json:"minReplicas" doc:"The floor: the highest one until the next decision. Without a usable forecast, it is the operator's own minReplicas"`
 	Moves            []Move            `json:"moves,omitempty" doc:"The floors until the decision expires, in the order of time, if the controller changes the floor between runs"`
+	Live             *Live             `json:"live,omitempty" doc:"Present if the controller may raise the floor by the usage of the last minutes"`
 	MaxReplicas      int32             `json:"maxReplicas" doc:"The ceiling"`
 	Reason           schemas.Reason    `json:"reason" doc:"The reason, as a code" example:"FloorRaised"`
 	Message          string            `json:"message,omitempty" doc:"The reason, as a sentence"`
@@ -69,6 +70,19 @@ type Mixture struct {
 	Weights   map[string]float64 `json:"weights" doc:"The weight of each forecaster. Together, they are 1"`
 	Days      int                `json:"days" doc:"The number of days on which the forecasters were compared"`
 	Lost      int                `json:"lost" doc:"The number of the last days on which the network was worse than the others"`
+}
+
+// Live has the terms of live floors.
+type Live struct {
+	Price       float64 `json:"price" doc:"The price of a minute with too few pods, in minutes of one pod"`
+	PerPod      float64 `json:"perPod" doc:"The CPU usage that one pod serves, in cores"`
+	MaxReplicas int32   `json:"maxReplicas" doc:"The highest live floor"`
+}
+
+// LiveFloor is a floor from the usage of the last minutes.
+type LiveFloor struct {
+	Replicas int32  `json:"replicas" doc:"The number of replicas; 0 if there is no live floor at present"`
+	Message  string `json:"message,omitempty" doc:"The reason"`
 }
 
 // Move is a change of the floor between two decisions.
@@ -132,6 +146,9 @@ func NewDecision(d *schemas.Decision) Decision {
 	}
 	for _, x := range d.Demands {
 		w.Demands = append(w.Demands, Demand(x))
+	}
+	if l := d.Live; l != nil {
+		w.Live = &Live{l.Price, l.PerPod, l.MaxReplicas}
 	}
 	for _, m := range d.Moves {
 		w.Moves = append(w.Moves, Move(m))

@@ -52,7 +52,7 @@ func fill(v reflect.Value) {
 			return
 		}
 		for i := range v.NumField() {
-			if v.Type().Field(i).Tag.Get("json") != "-" {
+			if v.Type().Field(i).Tag.Get("json") != "-" && v.Field(i).Type() != reflect.TypeFor[schemas.Rhythm]() { // only the controller needs a rhythm
 				fill(v.Field(i))
 			}
 		}

@@ -12,6 +12,7 @@ package framework
 import (
 	"cmp"
 	"context"
+	"math"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -153,8 +154,20 @@ type Candidate struct {
 	Target *Target
 	// Moves reports whether the controller changes the floor between this run and the next.
 	Moves bool
+	// Live allows live floors. It is nil if the component has none.
+	Live *schemas.Live
 	// Previous is the decision of the run before. It is nil in the first run.
 	Previous *schemas.Decision
+}
+
+// Room returns the most pods that the cluster has room for. It is never below the pods that run and
+// the operator's own minReplicas.
+func (c *Candidate) Room() int32 {
+	if c.Target == nil || c.Target.CapacityLeft == nil {
+		return math.MaxInt32
+	}
+	fit := int64(c.Target.CurrentReplicas) + int64(max(0, *c.Target.CapacityLeft))
+	return max(int32(min(fit, math.MaxInt32)), c.Policy.MinReplicas, 1)
 }
 
 // MeasuredSeries returns the measured series of a resource, or nil if it was never

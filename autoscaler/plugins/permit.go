@@ -57,6 +57,9 @@ func (p *Cooldown) Permit(_ context.Context, _ *framework.CycleState, _ *framewo
 	switch d.Reason {
 	case schemas.FloorRaised:
 	case schemas.FloorLowered:
+		if len(d.Moves) > 0 && d.Policy.QuantileFrom == schemas.FromReplay {
+			return nil // the replay has chosen a floor that falls with the forecast
+		}
 		need = time.Duration(p.Lower)
 	default:
 		return nil
@@ -123,20 +126,16 @@ func (Capacity) Name() string { return CapacityName }
 // Permit reads how many more pods fit. It never goes below the pods that run
 // and the operator's own minReplicas.
 func (Capacity) Permit(_ context.Context, _ *framework.CycleState, c *framework.Candidate, d *schemas.Decision) *framework.Status {
-	if c.Target == nil || c.Target.CapacityLeft == nil {
-		return nil
-	}
-	left := max(0, *c.Target.CapacityLeft)
-	top := max(int64(c.Target.CurrentReplicas)+int64(left), int64(c.Policy.MinReplicas), 1)
-	if int64(d.MinReplicas) > top {
-		message := fmt.Sprintf("there is room for %d more beside the %d that are there", left, c.Target.CurrentReplicas)
+	top := c.Room()
+	if d.MinReplicas > top {
+		message := fmt.Sprintf("there is room for %d more beside the %d that are there", max(0, *c.Target.CapacityLeft), c.Target.CurrentReplicas)
 		if why := c.Target.CapacityReason; why != "" {
 			message += ": " + why
 		}
-		replicas.Limit(d, CapacityName, int32(top), message)
+		replicas.Limit(d, CapacityName, top, message)
 	}
 	for i := range d.Moves { // a late run lets the floor rise further
-		d.Moves[i].MinReplicas = int32(min(int64(d.Moves[i].MinReplicas), top))
+		d.Moves[i].MinReplicas = min(d.Moves[i].MinReplicas, top)
 	}
 	return nil
 }

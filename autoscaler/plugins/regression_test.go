@@ -279,3 +279,17 @@ func TestRegressionMissingData(t *testing.T) {
 		}
 	})
 }
+
+// A replay lets a floor fall with the forecast. The real floor must not cost more than that.
+func TestAChosenFloorThatMovesFallsWithoutACooldown(t *testing.T) {
+	cooldown, before := &plugins.Cooldown{Lower: framework.Duration(time.Hour)}, int32(5)
+	for from, want := range map[string]framework.Code{schemas.FromReplay: framework.Success, schemas.FromPolicy: framework.Wait} {
+		d := &schemas.Decision{
+			Time: now, Reason: schemas.FloorLowered, PreviousReplicas: &before, PreviousSince: &now,
+			Policy: schemas.Policy{QuantileFrom: from}, Moves: schemas.Moves{{From: now, MinReplicas: 3}},
+		}
+		if got := cooldown.Permit(t.Context(), nil, nil, d).Code(); got != want {
+			t.Errorf("with a quantile from the %s: %s, want %s", from, got, want)
+		}
+	}
+}

@@ -100,9 +100,20 @@ func (c course) moves(d *schemas.Decision, next time.Time, top int32) schemas.Mo
 func LimitMoves(d *schemas.Decision, before int32) {
 	if d.MinReplicas > before {
 		d.Moves = nil
+	} else if d.MinReplicas < before {
+		limitLive(d, d.MinReplicas)
 	}
 	for i := range d.Moves {
 		d.Moves[i].MinReplicas = min(d.Moves[i].MinReplicas, d.MinReplicas)
+	}
+}
+
+// limitLive limits the live floors of a decision: what keeps its floor down keeps them down, too.
+func limitLive(d *schemas.Decision, most int32) {
+	if d.Live != nil {
+		live := *d.Live
+		live.MaxReplicas = min(live.MaxReplicas, most)
+		d.Live = &live
 	}
 }
 

@@ -204,3 +204,23 @@ func TestAFloorAfterALateRun(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatKeepsAFloorDownKeepsLiveFloorsDown(t *testing.T) {
+	three, eight := int32(3), int32(8)
+	for name, tt := range map[string]struct {
+		previous *int32
+		change   func(*schemas.Decision)
+		want     int32 // 0 if there are no live floors
+	}{
+		"a limit":           {nil, func(d *schemas.Decision) { replicas.Limit(d, "Test", 4, "") }, 4},
+		"a higher floor":    {nil, func(d *schemas.Decision) { replicas.Limit(d, "Test", 6, "") }, 9},
+		"a rise that waits": {&three, func(d *schemas.Decision) { replicas.Keep(d, schemas.BudgetExhausted, "") }, 3},
+		"a fall that waits": {&eight, func(d *schemas.Decision) { replicas.Keep(d, schemas.CoolingDown, "") }, 9},
+		"a release":         {nil, func(d *schemas.Decision) { replicas.Release(d, schemas.StaleSamples, "") }, 0},
+	} {
+		d := schemas.Decision{Policy: schemas.DefaultPolicy(), MinReplicas: 5, PreviousReplicas: tt.previous, Live: &schemas.Live{MaxReplicas: 9}}
+		if tt.change(&d); (d.Live == nil) != (tt.want == 0) || d.Live != nil && d.Live.MaxReplicas != tt.want {
+			t.Errorf("after %s, live floors are %+v, want up to %d", name, d.Live, tt.want)
+		}
+	}
+}

@@ -80,6 +80,8 @@ type Input struct {
 	Previous *schemas.Decision
 	// Moves says that the controller changes the floor between this decision and the next.
 	Moves bool
+	// Live allows live floors, if the decision has a floor that moves. It may be nil.
+	Live *schemas.Live
 	// Collapsed says that the usage has suddenly fallen far below all that was ever seen at
 	// this time of the day. It is empty if it has not.
 	Collapsed string
@@ -231,6 +233,9 @@ func Plan(in Input) schemas.Decision {
 		d.MaxReplicas = d.MinReplicas + classicSpan
 	}
 	d.Moves = course.moves(&d, d.From.Add(in.Interval), top)
+	if len(course) > 0 {
+		d.Live = in.Live
+	}
 	Conclude(&d)
 	if in.Collapsed != "" && !classic && d.MinReplicas < floorBefore(&d) {
 		Keep(&d, schemas.TrafficCollapsed, in.Collapsed)
@@ -318,13 +323,16 @@ func Conclude(d *schemas.Decision) {
 // is for a decision that uses a forecast, or has no demands at all.
 func Release(d *schemas.Decision, reason schemas.Reason, message string) {
 	clamp(d, ClampReleased, d.MinReplicas, d.Policy.MinReplicas, message)
-	d.MaxReplicas, d.Moves = d.Policy.MaxReplicas, nil
+	d.MaxReplicas, d.Moves, d.Live = d.Policy.MaxReplicas, nil, nil
 	d.Reason, d.Message = reason, message
 }
 
 // Keep holds on to the floor of the decision before, or to the operator's own
 // minReplicas where there is none, and says why.
 func Keep(d *schemas.Decision, reason schemas.Reason, message string) {
+	if floorBefore(d) < d.MinReplicas {
+		limitLive(d, floorBefore(d))
+	}
 	clamp(d, ClampKept, d.MinReplicas, floorBefore(d), message)
 	d.MaxReplicas, d.Moves = d.Policy.MaxReplicas, nil
 	if d.Formula == schemas.FormulaClassic && d.PreviousReplicas != nil {

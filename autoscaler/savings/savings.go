@@ -32,6 +32,8 @@ type Workload struct {
 	replay.Workload
 	// Replicas is the number of pods that there really were, if it is known.
 	Replicas replay.Trace
+	// Live means that it may have live floors. A ScaledObject has none.
+	Live bool
 }
 
 // Saving is what some days of a workload come to.
@@ -61,7 +63,7 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 	}
 	past := pastOf(w, to)
 	if shortFor(own) <= calm*len(own) {
-		past.ForecastEvery = 0 // floors hardly matter, so that the usual forecasts for a choice are enough
+		past.ForecastEvery = time.Hour // floors hardly matter, so that fewer forecasts are enough
 	}
 	review := past.Review(from)
 	days, err := review.Walk(price)
@@ -131,7 +133,7 @@ type walk struct {
 // installation.
 func pastOf(w *Workload, to time.Time) *tuning.Past {
 	past := &tuning.Past{
-		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to,
+		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live,
 		ForecastEvery: schemas.DefaultStep, PeakUtilization: 1, Weights: pretrained.Weights(),
 	}
 	for r, u := range w.Utilization {
@@ -145,26 +147,12 @@ func pastOf(w *Workload, to time.Time) *tuning.Past {
 
 // buckets returns the mean and the highest value of each quarter of an hour up to an end.
 func buckets(r schemas.Resource, t *replay.Trace, end time.Time) *schemas.Series {
-	start := t.Start.Truncate(schemas.DefaultStep)
-	n := max(0, int(end.Sub(start)/schemas.DefaultStep))
-	s := &schemas.Series{
-		Component: schemas.ComponentID{Service: "workload", Component: "workload"}, Resource: r,
-		Start: start, Step: schemas.DefaultStep, Mean: make([]float64, n), Max: make([]float64, n),
+	readings := make([]float64, max(0, end.Sub(t.Start)/time.Minute))
+	for i := copy(readings, t.Values); i < len(readings); i++ {
+		readings[i] = math.NaN()
 	}
-	for i := range n {
-		sum, highest, count := 0., math.NaN(), 0
-		for m := range int(schemas.DefaultStep / time.Minute) {
-			v := t.At(s.Time(i).Add(time.Duration(m) * time.Minute))
-			if math.IsNaN(v) {
-				continue
-			}
-			sum, count = sum+v, count+1
-			if !(v <= highest) {
-				highest = v
-			}
-		}
-		s.Mean[i], s.Max[i] = min(sum/float64(count), highest), highest // NaN if there is none
-	}
+	s := schemas.SeriesOfMinutes(t.Start, readings)
+	s.Component, s.Resource = schemas.ComponentID{Service: "workload", Component: "workload"}, r
 	return s
 }
 

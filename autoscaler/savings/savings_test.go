@@ -180,7 +180,7 @@ func TestEveryWayIsTriedOnTheSameDays(t *testing.T) {
 	w := workload(2, 50, .8, office)
 	ways := []savings.Way{
 		{}, {Target: .5}, {Stabilization: 15 * time.Minute}, {Floors: savings.Cron}, {Floors: savings.Yesterday},
-		{Floors: savings.Forecast, Quantile: .95}, {Floors: savings.Forecast, Price: tuning.Balanced}, {MaxReplicas: 10},
+		{Floors: savings.Forecast, Quantile: .95}, {Floors: savings.Forecast, Price: tuning.Balanced}, {MaxReplicas: 10}, {Floors: savings.Perfect},
 	}
 	all, err := savings.Try(w, from, to, ways)
 	if err != nil {
@@ -202,6 +202,9 @@ func TestEveryWayIsTriedOnTheSameDays(t *testing.T) {
 		if all[i].UnderProvisionedMinutes > all[0].UnderProvisionedMinutes/3 {
 			t.Errorf("way %d leaves %d of %d bad minutes of a rise that comes each day", i, all[i].UnderProvisionedMinutes, all[0].UnderProvisionedMinutes)
 		}
+	}
+	if n := all[8].UnderProvisionedMinutes; n != 0 {
+		t.Errorf("a perfect forecast leaves %d bad minutes", n)
 	}
 	if all[7].UnservableMinutes == 0 {
 		t.Error("ten pods were enough for 18")

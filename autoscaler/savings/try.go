@@ -42,6 +42,8 @@ const (
 	Cron
 	// Yesterday are what the workload needed a day before, until a new pod would be Ready.
 	Yesterday
+	// Perfect are what the workload will need until a new pod is Ready. No forecast does better.
+	Perfect
 )
 
 // Try returns what the days between two UTC midnights come to with each of some ways. Days whose
@@ -148,11 +150,14 @@ func (way *Way) floors(w *Workload, start, end time.Time) []int32 {
 				out[m] = max(out[m], needs[int(.8*float64(len(needs)-1))])
 			}
 		}
-	case Yesterday:
+	case Yesterday, Perfect:
+		if way.Floors == Yesterday {
+			start = start.Add(-day)
+		}
 		for i := range out {
 			for m := range ahead {
 				trace := w.Demand[schemas.CPU]
-				if v := trace.At(start.Add(time.Duration(i+m)*time.Minute - day)); !math.IsNaN(v) && w.Requests[schemas.CPU] > 0 {
+				if v := trace.At(start.Add(time.Duration(i+m) * time.Minute)); !math.IsNaN(v) && w.Requests[schemas.CPU] > 0 {
 					out[i] = max(out[i], replicas.Ceil(v, w.Requests[schemas.CPU]))
 				}
 			}

@@ -53,6 +53,9 @@ func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error
 	return nil
 }
 
+// harm is the number of further minutes with too few pods in a week that no saving makes up for.
+const harm = 10
+
 // guard makes a choice more careful if the component was worse off. Raised means that it had
 // another target than the user's own.
 func guard(c *schemas.Choice, days []*daily.Balance, price Price, raised bool) {
@@ -69,7 +72,7 @@ func guard(c *schemas.Choice, days []*daily.Balance, price Price, raised bool) {
 	cost := func(s daily.Scaling) float64 {
 		return s.Hours + float64(price)*alone.Hours/float64(minutes)*float64(s.Short)
 	}
-	if cost(with) <= cost(alone)*(1+margin) {
+	if cost(with) <= cost(alone)*(1+margin) && with.Short <= alone.Short+harm {
 		return
 	}
 	c.Worse = fmt.Sprintf("in the last %d days, the component was short of pods for %d minutes and had %.0f replica-hours; with the autoscaler alone, it would have been %d minutes and %.0f replica-hours",

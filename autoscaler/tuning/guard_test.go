@@ -26,6 +26,7 @@ func TestWhoIsWorseOffGetsAMoreCarefulChoice(t *testing.T) {
 		{"better off", balance(2, 20, 250), 7, .8, .9, .8},
 		{"as well off", balance(5, 5, 240), 7, .8, .9, .8},
 		{"short for longer, with another target", balance(9, 5, 235), 7, .8, .9, .7},
+		{"short for longer, although much cheaper", balance(2, 0, 200), 7, .8, .9, .7},
 		{"short for longer", balance(9, 5, 242), 7, 0, 0, .7},
 		{"as short, for more pods", balance(5, 5, 250), 7, 0, 0, .7},
 		{"worse off for six days", balance(9, 5, 250), 6, 0, .9, .8},

@@ -20,27 +20,30 @@ import (
 type setting struct {
 	quantile, target float64
 	stabilization    time.Duration
+	live             Price // of live floors, 0 for none
 }
 
 func settingOf(o *schemas.Outcome) setting {
-	return setting{o.Quantile, o.Target, time.Duration(o.StabilizationSeconds) * time.Second}
+	return setting{o.Quantile, o.Target, time.Duration(o.StabilizationSeconds) * time.Second, Price(o.LivePrice)}
 }
 
 // Review replays some days of a component, once for each setting that is asked for. It makes
 // each forecast once. It is not safe for concurrent use.
 type Review struct {
-	past   *Past
-	start  time.Time
-	days   int
-	made   *made
-	done   map[setting][]replay.Totals
-	walked map[Price]*schemas.Choice // for the last day
+	past     *Past
+	start    time.Time
+	days     int
+	made     *made
+	withLive map[setting][]int32 // floors, by quantile and price
+	done     map[setting][]replay.Totals
+	walked   map[Price]*schemas.Choice // for the last day
 }
 
 // made has the forecasts of some days, and the floors at each level of them.
 type made struct {
 	forecasts []*schemas.Forecast
 	floors    map[float64][]int32
+	sights    []sight
 }
 
 // Review returns a review of the days from the beginning of a UTC day to the end of what is
@@ -49,7 +52,7 @@ func (p *Past) Review(from time.Time) *Review {
 	start := from.Add(-Days * day)
 	return &Review{
 		past: p, start: start, days: int(p.End.Sub(start) / day),
-		made: &made{floors: map[float64][]int32{}}, done: map[setting][]replay.Totals{}, walked: map[Price]*schemas.Choice{},
+		made: &made{floors: map[float64][]int32{}}, withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, walked: map[Price]*schemas.Choice{},
 	}
 }
 
@@ -57,7 +60,7 @@ func (p *Past) Review(from time.Time) *Review {
 func (r *Review) With(minReplicas int32) *Review {
 	past := *r.past
 	past.Workload.MinReplicas = minReplicas
-	return &Review{past: &past, start: r.start, days: r.days, made: r.made, done: map[setting][]replay.Totals{}, walked: map[Price]*schemas.Choice{}}
+	return &Review{past: &past, start: r.start, days: r.days, made: r.made, withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, walked: map[Price]*schemas.Choice{}}
 }
 
 // of returns what each day comes to with a setting.
@@ -88,7 +91,11 @@ func (r *Review) run(s setting, each func(*replay.Minute)) error {
 	if s.stabilization > 0 {
 		w.StabilizeDown(s.stabilization)
 	}
-	_, err := replay.Run(replay.Config{}, &w, r.start, r.floorsAt(s.quantile), each)
+	floors, err := r.floorsOf(s)
+	if err != nil {
+		return err
+	}
+	_, err = replay.Run(replay.Config{}, &w, r.start, floors, each)
 	return err
 }
 
@@ -123,7 +130,7 @@ func (r *Review) outcome(s setting, end time.Time) (schemas.Outcome, error) {
 		sum.Add(d)
 	}
 	return schemas.Outcome{
-		Quantile: s.quantile, Target: s.target, StabilizationSeconds: int32(s.stabilization / time.Second),
+		Quantile: s.quantile, LivePrice: float64(s.live), Target: s.target, StabilizationSeconds: int32(s.stabilization / time.Second),
 		Short: sum.UnderProvisionedMinutes, Hot: sum.HotMinutes, Hours: sum.ReplicaHours(),
 	}, nil
 }
@@ -194,10 +201,16 @@ func (r *Review) forecast() []*schemas.Forecast {
 				continue
 			}
 			past := served.Slice(0, steps)
-			if record == nil || at.Sub(r.start)%day == 0 {
-				record = hedge.Record(&past, period, network.PeakHorizon, p.Weights)
+			var f *schemas.Forecast
+			if resource == schemas.Memory && p.Workload.Utilization[resource] == 0 {
+				f, ok = unchanged(&past)
+			} else {
+				if record == nil || at.Sub(r.start)%(recordEvery*p.each()) == 0 {
+					record = hedge.Record(&past, period, network.PeakHorizon, p.Weights)
+				}
+				f, ok = forecast(&past, period, record, p.Weights)
 			}
-			if f, ok := forecast(&past, period, record, p.Weights); ok {
+			if ok {
 				f.Resource, f.Peaks = resource, f.Values
 				out = append(out, f)
 			}
@@ -205,6 +218,24 @@ func (r *Review) forecast() []*schemas.Forecast {
 	}
 	slices.SortStableFunc(out, func(a, b *schemas.Forecast) int { return a.Origin.Compare(b.Origin) })
 	return out
+}
+
+// recordEvery is the number of forecasts after which the forecasters are compared again: a day of
+// quarter hours.
+const recordEvery = 96
+
+// unchanged returns the forecast that the usage stays as it is. For a choice, that is good enough for
+// memory that the autoscaler does not look at, which changes slowly.
+func unchanged(past *schemas.Series) (*schemas.Forecast, bool) {
+	last := past.LastValid()
+	if last < 0 {
+		return nil, false
+	}
+	f := schemas.NewForecast(past, network.PeakHorizon, []float64{.5})
+	for i := range f.Values {
+		f.Values[i] = past.Mean[last]
+	}
+	return f, true
 }
 
 // forecast returns the forecast of the mixture or, like the default profile, that of the next

@@ -167,7 +167,7 @@ func choose(p *schemas.Policy, h *schemas.History, m *samples.Minutes, setup *sc
 			MinReplicas: p.MinReplicas, MaxReplicas: p.MaxReplicas, StartUp: p.LeadTime,
 		},
 		Series: map[schemas.Resource]*schemas.Series{}, End: end, PeakUtilization: p.PeakUtilization,
-		Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before,
+		Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before, Live: mayFollow(p, h.Requests),
 	}
 	if setup != nil {
 		var err error
@@ -204,14 +204,15 @@ func PriceOf(protection string) Price {
 }
 
 // Apply gives a policy the quantile that was chosen, unless people have set one. If self-scaling
-// sets the target of the autoscaler, the policy has the best target and window, too.
-func Apply(p *schemas.Policy, c *schemas.Choice) {
+// sets the target of the autoscaler, the policy has the best target and window, too. Apply returns
+// the outcome that the policy then stands for, or the zero one.
+func Apply(p *schemas.Policy, c *schemas.Choice) schemas.Outcome {
 	if c == nil || p.QuantileFrom != "" || p.MinReplicas == 0 {
-		return
+		return schemas.Outcome{}
 	}
 	p.Quantile, p.QuantileFrom, p.Choice = c.Floor.Quantile, schemas.FromReplay, c
 	if !c.Tunes() || c.Best.Target > max(c.Floor.Target, cmp.Or(p.MaxTarget, schemas.DefaultMaxTarget)) || !setsTarget(p) {
-		return
+		return c.Floor
 	}
 	if p.Quantile = c.Best.Quantile; c.Best.Target != c.Floor.Target {
 		p.TunedTarget = c.Best.Target
@@ -219,6 +220,7 @@ func Apply(p *schemas.Policy, c *schemas.Choice) {
 	if p.CPUUtilizationFrom != "" { // an autoscaler of self-scaling has no behavior
 		p.TunedWindow = c.Best.StabilizationSeconds
 	}
+	return c.Best
 }
 
 // setsTarget reports whether self-scaling sets the target of the autoscaler: that of its own

@@ -1,5 +1,5 @@
 // Package tuning chooses how a component is scaled: the quantile of the forecast that its
-// floor covers, and the target utilization of its autoscaler.
+// floor covers, the price of its live floors, and the target utilization of its autoscaler.
 //
 // [Past.Choose] replays the last week with each of a few settings. The best one has the
 // lowest cost: the replicas, and a [Price] for each minute with too few pods. A setting
@@ -56,7 +56,7 @@ const (
 	margin = .01
 	// few is the number of minutes in a week that a setting may be short for longer than the
 	// autoscaler alone.
-	few = 3
+	few = 4
 	// calm is the number of minutes in a week for which a component may be short without a need
 	// for more pods.
 	calm = 5
@@ -74,8 +74,8 @@ const (
 	hourly = time.Hour
 )
 
-// quantiles are the levels that are tried. 0 is no floor. Between them, the outcome hardly differs.
-var quantiles = []float64{0, .75, .9, .95, .99}
+// quantiles are the levels that are tried. Between them, the outcome hardly differs.
+var quantiles = []float64{.75, .9, .95, .99}
 
 // targets are the targets that are tried if they are above the user's own.
 var targets = []float64{.6, .7, .8, .9}
@@ -93,12 +93,14 @@ type Past struct {
 	Series map[schemas.Resource]*schemas.Series
 	// End is the end of the last day that is replayed.
 	End time.Time
-	// ForecastEvery is the time between two forecasts: an hour where it is 0.
+	// ForecastEvery is the time between two forecasts. 0 means as few as a choice needs.
 	ForecastEvery time.Duration
 	// PeakUtilization is the share of a request that may be in use at a peak.
 	PeakUtilization float64
 	// MaxTarget is the highest target of the autoscaler that may be advised: 80 % where it is 0.
 	MaxTarget float64
+	// Live means that the controller may compute live floors for the component, see package live.
+	Live bool
 	// Before is the choice of the day before, or nil.
 	Before *schemas.Choice
 	// Weights are those of the network that forecasts.
@@ -162,15 +164,26 @@ func (r *Review) Walk(price Price) ([]Day, error) {
 // choose returns the best way to scale the component from an instant on, as the week before
 // shows. Before is the choice of the day before, or nil.
 func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (schemas.Choice, error) {
-	own := setting{target: r.past.Workload.Utilization[schemas.CPU]}
+	own := r.past.own()
 	alone, err := r.outcome(own, end)
 	if err != nil {
 		return schemas.Choice{}, err
 	}
-	s := search{review: r, end: end, alone: alone, price: price}
+	s := search{review: r, end: end, alone: alone, price: price, ladder: r.past.ladder()}
 	c := schemas.Choice{Days: Days, Alone: alone}
 	if c.Floor, err = s.best(alone, []setting{own}); err != nil {
 		return c, err
+	}
+	if r.past.follows() {
+		fallback := c.Floor
+		c.Fallback, s.ladder = &fallback, liveLadder(price)
+		if c.Floor, err = s.best(alone, []setting{own}); err != nil {
+			return c, err
+		}
+		// A rise at the same minute of each day needs no live floors.
+		if s.cost(&fallback) < s.cost(&c.Floor)*(1-margin) {
+			c.Floor = fallback
+		}
 	}
 	others := r.past.others(own)
 	if c.Best, err = s.best(c.Floor, others); err != nil || before == nil {
@@ -178,7 +191,7 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 	}
 	// The autoscaler keeps what it has been given, unless something else is clearly better.
 	kept := settingOf(&before.Best)
-	kept.quantile = 0
+	kept.quantile, kept.live = 0, 0
 	if slices.Contains(others, kept) {
 		last, err := s.best(alone, []setting{kept})
 		if err != nil {
@@ -210,12 +223,18 @@ func (p *Past) others(own setting) []setting {
 	return out
 }
 
-// levels returns the quantiles that are tried.
-func (p *Past) levels() []float64 {
-	if len(p.Series) == 0 {
-		return quantiles[:1]
+// own returns the setting of the autoscaler alone.
+func (p *Past) own() setting { return setting{target: p.Workload.Utilization[schemas.CPU]} }
+
+// ladder returns the floors that are tried without live floors, the cheapest first.
+func (p *Past) ladder() []setting {
+	out := []setting{{}}
+	if len(p.Series) > 0 {
+		for _, q := range quantiles {
+			out = append(out, setting{quantile: q})
+		}
 	}
-	return quantiles
+	return out
 }
 
 // search looks for the setting with the lowest cost.
@@ -224,6 +243,7 @@ type search struct {
 	end    time.Time
 	alone  schemas.Outcome
 	price  Price
+	ladder []setting // the floors that are tried
 }
 
 func (s *search) cost(o *schemas.Outcome) float64 { return s.price.Cost(o, &s.alone) }
@@ -242,23 +262,52 @@ func (s *search) allows(o *schemas.Outcome) bool {
 // best returns the best floor with one of the settings, or least if none is clearly better.
 func (s *search) best(least schemas.Outcome, among []setting) (schemas.Outcome, error) {
 	limit := s.cost(&least) * (1 - margin)
+	try := func(x setting) (schemas.Outcome, error) {
+		o, err := s.review.outcome(x, s.end)
+		if c := s.cost(&o); err == nil && c < limit && s.allows(&o) {
+			least, limit = o, c
+		}
+		return o, err
+	}
 	for _, setting := range among {
-		for _, setting.quantile = range s.review.past.levels() {
-			o, err := s.review.outcome(setting, s.end)
+		// A live floor keeps pods after a burst by itself. A long window is then only worth a try
+		// while no shorter one has made a higher target safe.
+		if least.LivePrice > 0 && setting.stabilization > time.Minute && least.Target >= setting.target {
+			continue
+		}
+		for _, floor := range s.ladder {
+			if floor.quantile == 0 && setting.stabilization == time.Minute {
+				continue // nothing would keep pods between two bursts, if a quiet component gets some
+			}
+			setting.quantile, setting.live = floor.quantile, floor.live
+			o, err := try(setting)
 			if err != nil {
 				return o, err
-			}
-			if c := s.cost(&o); c < limit && s.allows(&o) {
-				least, limit = o, c
 			}
 			// A higher floor costs more.
 			if o.Short == 0 || o.Hours >= limit || s.alone.Short <= calm && o.Hours > s.alone.Hours {
 				break
 			}
+			// The highest live floors are only for a component that the others leave worse off.
+			if floor.live > s.price && s.allows(&o) {
+				break
+			}
 		}
 	}
-	return least, nil
+	if least.LivePrice == 0 {
+		return least, nil
+	}
+	// If rises announce themselves, live floors do most of the work, and the decided one may be low.
+	lean := settingOf(&least)
+	lean.quantile, lean.live = .5, careful*s.price
+	_, err := try(lean)
+	return least, err
 }
 
 // each returns the time between two forecasts.
-func (p *Past) each() time.Duration { return cmp.Or(p.ForecastEvery, hourly) }
+func (p *Past) each() time.Duration {
+	if p.follows() {
+		return cmp.Or(p.ForecastEvery, 3*hourly) // live floors know what has happened since
+	}
+	return cmp.Or(p.ForecastEvery, hourly)
+}

@@ -129,6 +129,10 @@ func TestAWeekShowsHowAComponentIsBestScaled(t *testing.T) {
 		t.Errorf("db: the best is %+v, want a target of 80 %%", db.Best)
 	}
 
+	if db.Best.StabilizationSeconds == 60 && db.Best.Quantile == 0 {
+		t.Errorf("db: the best is %+v, want a floor under so short a window", db.Best)
+	}
+
 	got := policy()
 	tuning.Apply(&got, web)
 	if got.Quantile != web.Floor.Quantile || got.QuantileFrom != schemas.FromReplay || got.Validate() != nil {

@@ -63,8 +63,8 @@ watchNamespaces: []
 # The source of usage. Without Prometheus, the controller or the standalone pod reads the
 # metrics API once a minute. The metrics API has no history.
 prometheus:
-  # -- URL of a Prometheus server that scrapes the kubelets and kube-state-metrics. It replaces
-  # the metrics API, and has a history. The programs then have no permission for the metrics
+  # -- URL of a Prometheus server that scrapes the kubelets and kube-state-metrics. It has a
+  # history, and is then the source of all stored usage. Only live floors still use the metrics
   # API.
   url: ""
   # -- Secret with the login for the server, in the form of http_config in the files of

@@ -102,7 +102,8 @@ type program struct {
 	elector *lead.Elector
 	loop    controller.Config
 	leading atomic.Pointer[controller.Controller] // nil where another replica leads
-	sampler *usage.Sampler                        // nil where Prometheus is asked instead
+	sampler *usage.Sampler
+	source  bool // the collector asks the sampler, and not Prometheus
 	engine  *engine.Engine
 	events  *clusterstate.Events
 	metrics *prometheus.Registry
@@ -142,9 +143,8 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 	if p.events, err = clusterstate.NewEvents(p.watched, s.scope.Namespace, identity); err != nil {
 		return nil, err
 	}
-	if install.Prometheus == "" {
-		p.sampler = usage.New(p.client, usage.Options{Scope: scope, Log: log})
-	}
+	p.source = install.Prometheus == ""
+	p.sampler = usage.New(p.client, usage.Options{Scope: scope, RecentOnly: !p.source, Log: log})
 	counts := controller.NewMetrics(0)
 	plans, err := plans(install)
 	if err != nil {
@@ -157,6 +157,7 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 	p.changes = &changes{Submitter: p.engine.Submitter, cluster: p.client, namespace: s.scope.Namespace, store: p.openStore, keep: keep}
 	p.loop = controller.Config{
 		Cluster: p.watched, Changed: p.watched.Changed(), Runs: runs.Submitter(p.engine.Submitter), Pipelines: workflows.Pipelines(), Store: p.openStore,
+		Usage: p.sampler, Measured: p.sampler.Measured(),
 		Plans: plans, Suspended: p.engine.Suspended,
 		Backfill: time.Duration(install.Backfill),
 		Training: controller.Training{
@@ -257,9 +258,7 @@ func (p *program) run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return listen.Serve(ctx, p.health(), listen.On{Listener: health, Log: p.log}) })
 	group.Go(func() error { return listen.Serve(ctx, p.measured(), listen.On{Listener: metrics, Log: p.log}) })
-	if p.sampler != nil {
-		group.Go(func() error { p.sampler.Run(ctx); return nil })
-	}
+	group.Go(func() error { p.sampler.Run(ctx); return nil })
 	group.Go(func() error { return p.elector.Run(ctx, p.lead) })
 	return group.Wait()
 }
@@ -327,7 +326,7 @@ func answer(w http.ResponseWriter, err error) {
 func (p *program) measured() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(p.metrics, promhttp.HandlerOpts{}))
-	if p.sampler != nil {
+	if p.source {
 		mux.Handle("GET "+usage.Path, usage.Guard(usage.Handler(p.sampler), p.secret.key))
 	}
 	return mux

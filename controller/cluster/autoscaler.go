@@ -37,6 +37,10 @@ const (
 	// "none, 9 from 2026-03-09T08:05:00Z, 4 from 2026-03-09T08:20:00Z". The controller writes each one
 	// when its time has come. The annotation is absent if there is only one, and it is in the field.
 	AnnotationDecided = "self-scaling.github.io/decided"
+	// AnnotationLiveFloor has the floor that the usage of the last minutes asks for, or "none", and
+	// after a colon the reason. The field has the higher one of this and the decided floor. A run adds
+	// the annotation if its decision allows live floors, and the controller changes it.
+	AnnotationLiveFloor = "self-scaling.github.io/live-floor"
 	// AnnotationUserMinReplicas is the user's own number, or [Unset]. The field
 	// manager of that number also manages the annotation, see [Autoscaler.UserMin].
 	AnnotationUserMinReplicas = "self-scaling.github.io/user-min-replicas"

@@ -11,15 +11,19 @@ import (
 // none is the word for no floor. The user's own number then applies, also if it changes.
 const none = "none"
 
+func spellFloor(n int32) string {
+	if n > 0 {
+		return strconv.Itoa(int(n))
+	}
+	return none
+}
+
 // SpellDecided returns the value of [AnnotationDecided]. The time of the first floor is left out, so
 // that the value stays the same until the floor changes.
 func SpellDecided(floors schemas.Moves) string {
 	var out []string
 	for i, m := range floors {
-		text := none
-		if m.MinReplicas > 0 {
-			text = strconv.Itoa(int(m.MinReplicas))
-		}
+		text := spellFloor(m.MinReplicas)
 		if i > 0 {
 			text += " from " + m.From.UTC().Format(time.RFC3339)
 		}

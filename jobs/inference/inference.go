@@ -230,7 +230,7 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 			candidates := make([]*framework.Candidate, len(few))
 			for i := range few {
 				candidates[i] = NewCandidate(&few[i], env.Now, catalog, before[few[i].Component])
-				tuning.Apply(&candidates[i].Policy, choices[few[i].Component])
+				tuning.Prepare(candidates[i], choices[few[i].Component])
 			}
 			if err := p.add(ctx, candidates); err != nil {
 				return nil, err

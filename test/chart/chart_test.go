@@ -438,12 +438,18 @@ func TestRightsAreHeldByGoldenFiles(t *testing.T) {
 	}
 }
 
-func TestWhoHasPrometheusReadsNoUsageByItself(t *testing.T) {
+// Live floors need the metrics API, also where Prometheus has the history.
+func TestOnlyTheControlLoopReadsTheMetricsAPI(t *testing.T) {
 	for _, values := range []string{"mode: cluster", "engine: jobs", "mode: standalone"} {
 		for _, url := range []string{"", "http://prometheus:9090"} {
 			objects := mustRender(t, fmt.Sprintf("%s\nprometheus: {url: %q}", values, url))
-			if got := strings.Contains(rights(t, objects), "metrics.k8s.io"); got != (url == "") {
-				t.Errorf("with %q and Prometheus at %q somebody may read the metrics API: %v", values, url, got)
+			got := slices.DeleteFunc(strings.Split(rights(t, objects), "\n"), func(right string) bool { return !strings.Contains(right, "metrics.k8s.io") })
+			account := "controller"
+			if values == "mode: standalone" {
+				account = "standalone"
+			}
+			if want := "self-scaling-" + account + ": everywhere: metrics.k8s.io/pods: list"; !slices.Equal(got, []string{want}) {
+				t.Errorf("with %q and Prometheus at %q, the rights are %q, want only %q", values, url, got, want)
 			}
 		}
 	}

@@ -43,14 +43,15 @@ func main() {
 	skip := flag.Int("skip", 0, "days at the end that are left out")
 	prices := flag.String("prices", "10,30,100", "prices of a minute with too few pods")
 	each := flag.Bool("each", false, "show each component, too")
+	live := flag.Bool("live", true, "with live floors")
 	flag.Parse()
-	if err := run(os.Stdout, *data, *days, *skip, *prices, *each); err != nil {
+	if err := run(os.Stdout, *data, *days, *skip, *prices, *each, *live); err != nil {
 		fmt.Fprintln(os.Stderr, "operatingpoint:", err)
 		os.Exit(1)
 	}
 }
 
-func run(out io.Writer, data string, days, skip int, prices string, each bool) error {
+func run(out io.Writer, data string, days, skip int, prices string, each, live bool) error {
 	var among []tuning.Price
 	for _, s := range strings.Split(prices, ",") {
 		price, err := strconv.ParseFloat(s, 64)
@@ -69,6 +70,7 @@ func run(out io.Writer, data string, days, skip int, prices string, each bool) e
 	for i := range series {
 		group.Go(func() (err error) {
 			past := component(&series[i], skip)
+			past.Live = live
 			if ours[i], err = walk(past, days, among); err == nil {
 				w := savings.Workload{Workload: past.Workload}
 				rivals[i], err = savings.Tuned(&w, past.End.Add(-time.Duration(days)*day), past.End, rivalPrices...)
@@ -217,32 +219,9 @@ func component(t *traces.Trace, skip int) *tuning.Past {
 			Utilization: map[schemas.Resource]float64{schemas.CPU: target},
 			MinReplicas: 2, MaxReplicas: most, StartUp: 2 * time.Minute,
 		},
-		Series: map[schemas.Resource]*schemas.Series{schemas.CPU: buckets(t.Start, scaled)},
+		Series: map[schemas.Resource]*schemas.Series{schemas.CPU: schemas.SeriesOfMinutes(t.Start, scaled)},
 		End:    end, ForecastEvery: schemas.DefaultStep, PeakUtilization: 1, Weights: pretrained.Weights(),
 	}
-}
-
-// buckets returns the mean and the highest value of each quarter of an hour.
-func buckets(start time.Time, values []float64) *schemas.Series {
-	first := start.Truncate(schemas.DefaultStep)
-	if first.Before(start) {
-		first = first.Add(schemas.DefaultStep)
-	}
-	s := &schemas.Series{Component: schemas.ComponentID{Service: "measured", Component: "measured"}, Resource: schemas.CPU, Start: first, Step: schemas.DefaultStep}
-	n := int(schemas.DefaultStep / time.Minute)
-	for i := int(first.Sub(start) / time.Minute); i+n <= len(values); i += n {
-		sum, highest, known := 0.0, math.NaN(), 0
-		for _, v := range values[i : i+n] {
-			if !math.IsNaN(v) {
-				sum, known = sum+v, known+1
-				if !(v <= highest) {
-					highest = v
-				}
-			}
-		}
-		s.Mean, s.Max = append(s.Mean, sum/float64(known)), append(s.Max, highest)
-	}
-	return s
 }
 
 // load reads the series of a folder, or those that the program has.

@@ -93,9 +93,9 @@ function origin(from) {
 
 // explain retells a decision step by step: what was forecast, what that asks
 // for, each limit in order, and what came of it. Each step has a kind, a title
-// and a text, and, where it has one, the number of replicas it leads to. The mode is
-// the present one of the component, if this is its newest decision.
-export function explain(d, zone, mode) {
+// and a text, and, where it has one, the number of replicas it leads to. The mode and
+// the live floor are the present ones of the component, if this is its newest decision.
+export function explain(d, zone, mode, live) {
   const steps = [];
   const demands = d.demands ?? [];
   const at = t => clock(instant(t), zone);
@@ -150,7 +150,17 @@ export function explain(d, zone, mode) {
     kind: 'outcome', title: reason(d.reason).title, replicas: d.minReplicas,
     text: outcome(d, at, mode),
   });
+  if (d.live && d.applied && (mode ?? 'Auto') === 'Auto') steps.push(liveStep(d.live, live));
   return steps;
+}
+
+// liveStep explains the terms of live floors and, if it is known, the present one.
+function liveStep(terms, live) {
+  let text = `Each minute, the controller computes a live floor of up to ${terms.maxReplicas} from the newest usage, and the higher floor applies.`
+    + ` It adds a pod if that lowers the risk of too few pods by at least 1 in ${terms.price}.`;
+  if (live?.replicas) text += ` It is ${live.replicas} now: ${live.message}.`;
+  else if (live) text += ` There is none now: ${live.message ?? 'no reading asks for more than your own minReplicas'}.`;
+  return {kind: 'live', title: 'Live floor', text, replicas: live?.replicas || undefined};
 }
 
 // forecastReasons are those of decisions that act on a forecast or an announcement.

@@ -169,6 +169,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		Mixtures:  mixtures(r.state, r.Forecasts),
 		Previous:  c.Previous,
 		Moves:     c.Moves,
+		Live:      c.Live,
 		Collapsed: collapsed(c),
 	})
 	d.Profile = f.profile.Name

@@ -3,9 +3,8 @@
 {{- define "self-scaling.grants" -}}
 {{- $watched := dict -}}
 {{- $own := dict -}}
-{{- /* Who has Prometheus reads no usage by itself. */}}
-{{- $see := list "see" -}}
-{{- if not .Values.prometheus.url }}{{ $see = list "see" "measure" }}{{ end -}}
+{{- /* Live floors need the metrics API, also where Prometheus has the history. */}}
+{{- $see := list "see" "measure" -}}
 {{- if eq .Values.mode "standalone" -}}
 {{- $_ := set $watched "standalone" (concat $see (list "follow" "bind" "release" "tell" "retell" "policies" "manage")) -}}
 {{- $_ := set $own "standalone" (list "settings" "set" "tell" "retell") -}}

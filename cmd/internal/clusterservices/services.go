@@ -168,6 +168,7 @@ func component(c *cluster.Component, policy schemas.Policy, set *v1alpha1.Scalin
 			least = 1 // the default of Kubernetes
 		}
 		out.Autoscaler, out.AutoscalerMin, out.Owned = a.String(), &least, a == c.Owner.Ours
+		out.LiveFloor = (*wire.LiveFloor)(a.LiveFloor())
 	}
 	for r, v := range c.Requests {
 		if out.Requests == nil {

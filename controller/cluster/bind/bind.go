@@ -20,7 +20,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -158,7 +160,7 @@ func (w *Writer) users(kind schema.GroupVersionResource, none string) func(conte
 			return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, why)
 		}
 		return framework.AsStatus(retry(ctx, w.client, &c.Owner.User, func(a *cluster.Autoscaler) (*unstructured.Unstructured, error) {
-			return hold(ctx, w.client, a, floorOf(c.ID, d, k.Now).above(a.Bounds().Min), k.Now, a.Object.GetAnnotations()[cluster.AnnotationResets])
+			return hold(ctx, w.client, a, floorOf(c.ID, a, d, k.Now).above(a.Bounds().Min), k.Now, a.Object.GetAnnotations()[cluster.AnnotationResets])
 		}))
 	}
 }
@@ -178,15 +180,16 @@ func asleep(c *cluster.Component) string {
 // stabilization window for scaling down in seconds. If these are 0, the user's own hold.
 type floor struct {
 	component      schemas.ComponentID
-	decided        schemas.Moves // the present floor and those that follow, see [floor.at]
+	decided        schemas.Moves      // the present floor and those that follow, see [floor.at]
+	live           *schemas.LiveFloor // nil if there may be none
 	target, window int32
 	expires        time.Time
 }
 
 // floorOf returns what a decision sets. Without a usable forecast, the user's own target and
-// window hold.
-func floorOf(id schemas.ComponentID, d *schemas.Decision, now time.Time) floor {
-	f := floor{component: id, decided: append(schemas.Moves{{MinReplicas: d.MinReplicas}}, d.Moves...), expires: d.Expires}.at(now)
+// window hold. The autoscaler may be nil.
+func floorOf(id schemas.ComponentID, a *cluster.Autoscaler, d *schemas.Decision, now time.Time) floor {
+	f := floor{component: id, decided: append(schemas.Moves{{MinReplicas: d.MinReplicas}}, d.Moves...), live: d.Live.Keep(a.LiveFloor()), expires: d.Expires}.at(now)
 	if d.Reason.HasFloor() || d.Reason == schemas.NothingToGain {
 		f.target, f.window = int32(math.Round(100*d.Policy.TunedTarget)), d.Policy.TunedWindow
 	}
@@ -218,12 +221,12 @@ func hold(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, f 
 	if !higher {
 		replicas = a.Bounds().Min
 	}
-	if !higher && len(f.decided) == 1 && target == 0 && window == 0 {
+	if !higher && !f.moves() && target == 0 && window == 0 {
 		return release(ctx, client, a)
 	}
-	decided := ""
-	if !higher || len(f.decided) > 1 {
-		decided = cluster.SpellDecided(f.decided)
+	decided := f.records()
+	if !higher {
+		decided[cluster.AnnotationDecided] = cluster.SpellDecided(f.decided)
 	}
 	if window == 0 && a.HasWindow() { // a server-side apply cannot remove it
 		o, err := merge(ctx, client, a, map[string]any{
@@ -252,9 +255,7 @@ func hold(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, f 
 	if resets != "" {
 		marks[cluster.AnnotationResets] = resets
 	}
-	if decided != "" {
-		marks[cluster.AnnotationDecided] = decided
-	}
+	maps.Copy(marks, decided)
 	spec := map[string]any{a.Field(): replicas}
 	switch {
 	case target > 0:
@@ -317,10 +318,10 @@ func usersMetrics(a *cluster.Autoscaler) []any {
 // inForce reports whether an autoscaler already has the floor and the other settings, for at least half
 // of the required time. Without that rule, every run would write to every autoscaler
 // only to extend the floor.
-func inForce(a *cluster.Autoscaler, floor int32, decided string, target, window int32, now, expires time.Time) bool {
+func inForce(a *cluster.Autoscaler, floor int32, decided map[string]string, target, window int32, now, expires time.Time) bool {
 	live, ok := a.Live()
 	recorded := a.Object.GetAnnotations()
-	if recorded[cluster.AnnotationDecided] != decided {
+	if slices.ContainsFunc(moving, func(mark string) bool { return recorded[mark] != decided[mark] }) {
 		return false
 	}
 	if has, _ := a.LiveTarget(); a.HasTarget() != (target > 0) || target > 0 && has != target {

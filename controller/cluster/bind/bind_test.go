@@ -103,9 +103,10 @@ type fixture struct {
 	t      testing.TB
 	server *clustertest.Server
 	client *cluster.Client
-	target float64 // the target CPU utilization of the decisions, 0 for the user's own
-	window int32   // the stabilization window of the decisions, 0 for the user's own
-	floors []int32 // the floors of the decisions, one every five minutes; none if it stays the same
+	target float64       // the target CPU utilization of the decisions, 0 for the user's own
+	window int32         // the stabilization window of the decisions, 0 for the user's own
+	floors []int32       // the floors of the decisions, one every five minutes; none if it stays the same
+	live   *schemas.Live // of the decisions
 }
 
 func start(t testing.TB, documents string) *fixture {
@@ -139,7 +140,7 @@ func (f *fixture) write(components []*cluster.Component, floor int32, at time.Ti
 	policy.TunedWindow = f.window
 	d := &schemas.Decision{
 		Component: c.ID, Time: at, Policy: policy, MinReplicas: floor, MaxReplicas: policy.MaxReplicas,
-		Reason: schemas.FloorRaised, Message: "test", Expires: at.Add(time.Hour),
+		Reason: schemas.FloorRaised, Message: "test", Expires: at.Add(time.Hour), Live: f.live,
 	}
 	for i, n := range f.floors {
 		if i > 0 && n == f.floors[i-1] {
@@ -680,12 +681,13 @@ func TestReleaseRestoresEveryHistory(t *testing.T) {
 		f.server.Delete("horizontalpodautoscalers", "default", "web")
 		f.server.Delete("scaledobjects", "default", "web")
 		f.server.Load("kubectl", workload("Deployment", both)+object)
-		for _, action := range rapid.SliceOfN(rapid.SampledFrom([]string{"bind", "user", "expire", "release", "reconcile"}), 1, 8).Draw(r, "actions") {
+		for _, action := range rapid.SliceOfN(rapid.SampledFrom([]string{"bind", "user", "expire", "release", "reconcile", "live"}), 1, 8).Draw(r, "actions") {
 			at := now.Add(time.Duration(rapid.IntRange(0, 90).Draw(r, "minutes")) * time.Minute)
 			switch action {
 			case "bind":
 				f.window = rapid.SampledFrom([]int32{0, 60, 600}).Draw(r, "window")
 				f.target = rapid.SampledFrom([]float64{0, .5, .7, .8}).Draw(r, "target")
+				f.live = rapid.SampledFrom([]*schemas.Live{nil, {MaxReplicas: 7}}).Draw(r, "live")
 				f.floors = rapid.SliceOfN(rapid.Int32Range(1, 12), 0, 6).Draw(r, "floors")
 				if st := f.bind(rapid.Int32Range(1, 12).Draw(r, "floor"), at); !st.IsSuccess() {
 					r.Fatal(st.Message())
@@ -701,6 +703,8 @@ func TestReleaseRestoresEveryHistory(t *testing.T) {
 				given = changed
 				annotations, _ := json.Marshal(f.server.Get(resource, "default", name).GetAnnotations()) // as kubectl apply: what we added stays
 				f.server.Load("kubectl", strings.Replace(object, "name: web, uid:", "name: web, annotations: "+string(annotations)+", uid:", 1))
+			case "live":
+				f.setLive(rapid.Int32Range(0, 12).Draw(r, "live floor"), at)
 			case "expire":
 				if _, err := bind.Sweep(t.Context(), f.client, at, all("")); err != nil {
 					r.Fatal(err)

@@ -37,7 +37,30 @@ func (f floor) above(own int32) floor {
 }
 
 // replicas returns the present floor.
-func (f *floor) replicas() int32 { return f.decided[0].MinReplicas }
+func (f *floor) replicas() int32 {
+	if f.live != nil {
+		return max(f.decided[0].MinReplicas, f.live.Replicas)
+	}
+	return f.decided[0].MinReplicas
+}
+
+// moves reports whether the floor may change before the next decision.
+func (f *floor) moves() bool { return len(f.decided) > 1 || f.live != nil }
+
+// moving are the annotations of a floor that moves.
+var moving = []string{cluster.AnnotationDecided, cluster.AnnotationLiveFloor}
+
+// records returns the values of those annotations in moving that the floor needs.
+func (f *floor) records() map[string]string {
+	out := map[string]string{}
+	if f.moves() {
+		out[cluster.AnnotationDecided] = cluster.SpellDecided(f.decided)
+	}
+	if f.live != nil {
+		out[cluster.AnnotationLiveFloor] = cluster.SpellLiveFloor(*f.live)
+	}
+	return out
+}
 
 // late reports whether the time of the next floor has come, and that of the decision is not over.
 func late(a *cluster.Autoscaler, now time.Time) bool {
@@ -58,19 +81,23 @@ func moveOwned(ctx context.Context, client *cluster.Client, a *cluster.Autoscale
 		if !late(a, now) {
 			return a.Object, nil
 		}
-		f := floor{decided: a.Decided()}.at(now)
-		replicas, higher := clampToUser(a, f.replicas())
-		if !higher {
-			replicas = a.Bounds().Min
-		}
-		marks := map[string]any{cluster.AnnotationFloor: strconv.Itoa(int(replicas)), cluster.AnnotationDecided: nil}
-		if len(f.decided) > 1 {
-			marks[cluster.AnnotationDecided] = cluster.SpellDecided(f.decided)
-		}
-		return merge(ctx, client, a, map[string]any{
-			"metadata": map[string]any{"resourceVersion": a.Object.GetResourceVersion(), "annotations": marks},
-			"spec":     map[string]any{a.Field(): replicas},
-		})
+		return holdOwned(ctx, client, a, floor{decided: a.Decided(), live: a.LiveFloor()}.at(now))
+	})
+}
+
+// holdOwned writes another floor of the same decision to an autoscaler that self-scaling created.
+func holdOwned(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, f floor) (*unstructured.Unstructured, error) {
+	replicas, higher := clampToUser(a, f.replicas())
+	if !higher {
+		replicas = a.Bounds().Min
+	}
+	marks := map[string]any{cluster.AnnotationFloor: strconv.Itoa(int(replicas)), cluster.AnnotationDecided: nil}
+	for mark, value := range f.records() {
+		marks[mark] = value
+	}
+	return merge(ctx, client, a, map[string]any{
+		"metadata": map[string]any{"resourceVersion": a.Object.GetResourceVersion(), "annotations": marks},
+		"spec":     map[string]any{a.Field(): replicas},
 	})
 }
 

@@ -2,6 +2,7 @@ package bind
 
 import (
 	"context"
+	"maps"
 	"reflect"
 	"strconv"
 
@@ -48,13 +49,10 @@ func (w *Writer) bindOwned(ctx context.Context, c *cluster.Component, k *framewo
 	}
 	candidate := *k
 	candidate.Target, candidate.Requests = c.Target, c.Requests
-	present := floorOf(c.ID, d, k.Now)
+	present := floorOf(c.ID, c.Owner.Ours, d, k.Now)
 	now := *d
 	now.MinReplicas = present.replicas()
-	decided := ""
-	if len(present.decided) > 1 {
-		decided = cluster.SpellDecided(present.decided)
-	}
+	decided := present.records()
 	hpa, err := manifest.HPA(&candidate, &now)
 	if schemas.CodeOf(err) == schemas.CodeInvalidData {
 		if err := w.releaseAll(ctx, c); err != nil {
@@ -77,9 +75,7 @@ func (w *Writer) bindOwned(ctx context.Context, c *cluster.Component, k *framewo
 		o.SetLabels(hpa.Labels)
 		marks := annotations(c.ID, present.replicas(), base, d.Expires)
 		marks[cluster.AnnotationOwned] = "true"
-		if decided != "" {
-			marks[cluster.AnnotationDecided] = decided
-		}
+		maps.Copy(marks, decided)
 		o.SetAnnotations(marks)
 		if c.TargetUID != "" {
 			o.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: c.Target.APIVersion, Kind: c.Target.Kind, Name: c.Target.Name, UID: types.UID(c.TargetUID)}})
@@ -113,9 +109,10 @@ func (w *Writer) bindOwned(ctx context.Context, c *cluster.Component, k *framewo
 		for key, v := range annotations(c.ID, present.replicas(), base, d.Expires) {
 			marks[key] = v
 		}
-		if marks[cluster.AnnotationDecided] = decided; decided == "" {
-			delete(marks, cluster.AnnotationDecided)
+		for _, mark := range moving {
+			delete(marks, mark)
 		}
+		maps.Copy(marks, decided)
 		o.SetAnnotations(marks)
 		return objects(w.client, a).Update(ctx, o, metav1.UpdateOptions{FieldManager: cluster.FieldManager})
 	}))

@@ -21,7 +21,7 @@ import (
 var marks = []string{
 	cluster.AnnotationComponent, cluster.AnnotationFloor, cluster.AnnotationUserMinReplicas, cluster.AnnotationExpires,
 	cluster.AnnotationResets, cluster.AnnotationContested, cluster.AnnotationTarget, cluster.AnnotationUserTarget,
-	cluster.AnnotationWindow, cluster.AnnotationUserWindow, cluster.AnnotationDecided,
+	cluster.AnnotationWindow, cluster.AnnotationUserWindow, cluster.AnnotationDecided, cluster.AnnotationLiveFloor,
 }
 
 func held(a *cluster.Autoscaler) bool {
@@ -304,7 +304,8 @@ func release(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler)
 			"metadata": map[string]any{
 				"resourceVersion": a.Object.GetResourceVersion(),
 				"annotations": map[string]any{
-					cluster.AnnotationFloor: a.Object.GetAnnotations()[cluster.AnnotationUserMinReplicas], cluster.AnnotationDecided: nil,
+					cluster.AnnotationFloor:   a.Object.GetAnnotations()[cluster.AnnotationUserMinReplicas],
+					cluster.AnnotationDecided: nil, cluster.AnnotationLiveFloor: nil,
 				},
 			},
 			"spec": spec,

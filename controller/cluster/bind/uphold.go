@@ -41,6 +41,21 @@ func disturbed(a *cluster.Autoscaler) bool {
 	return !ok || a.Managed()
 }
 
+// onRecord returns the floor that the annotations of an autoscaler describe, and the number that was
+// written last. It reports false if it cannot read them.
+func onRecord(a *cluster.Autoscaler, id schemas.ComponentID) (f floor, last int32, ok bool) {
+	recorded := a.Object.GetAnnotations()
+	replicas, err := strconv.ParseInt(recorded[cluster.AnnotationFloor], 10, 32)
+	expires, bad := time.Parse(time.RFC3339, recorded[cluster.AnnotationExpires])
+	target, _ := strconv.ParseInt(recorded[cluster.AnnotationTarget], 10, 32) // 0 if there is none
+	window, _ := strconv.ParseInt(recorded[cluster.AnnotationWindow], 10, 32)
+	decided := a.Decided()
+	if len(decided) == 0 {
+		decided = schemas.Moves{{MinReplicas: int32(replicas)}}
+	}
+	return floor{id, decided, a.LiveFloor(), int32(target), int32(window), expires}, int32(replicas), err == nil && bad == nil
+}
+
 // uphold writes the floor whose time has come. The number that somebody has set since the last
 // one was written becomes the user's own number.
 func uphold(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, id schemas.ComponentID, now time.Time, t *Reconciled) error {
@@ -48,19 +63,11 @@ func uphold(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, 
 	moved := false
 	err := retry(ctx, client, &a, func(a *cluster.Autoscaler) (*unstructured.Unstructured, error) {
 		told, moved = nil, false
-		recorded := a.Object.GetAnnotations()
-		replicas, err := strconv.ParseInt(recorded[cluster.AnnotationFloor], 10, 32)
-		expires, bad := time.Parse(time.RFC3339, recorded[cluster.AnnotationExpires])
-		if err != nil || bad != nil {
+		before, last, ok := onRecord(a, id)
+		if !ok {
 			return release(ctx, client, a)
 		}
-		target, _ := strconv.ParseInt(recorded[cluster.AnnotationTarget], 10, 32) // 0 if there is none
-		window, _ := strconv.ParseInt(recorded[cluster.AnnotationWindow], 10, 32)
-		last, decided := int32(replicas), a.Decided()
-		if len(decided) == 0 {
-			decided = schemas.Moves{{MinReplicas: last}}
-		}
-		f, resets := floor{id, decided, int32(target), int32(window), expires}.at(now), recorded[cluster.AnnotationResets]
+		f, resets := before.at(now), a.Object.GetAnnotations()[cluster.AnnotationResets]
 		live, _ := a.Live()
 		_, higher := clampToUser(a, f.replicas())
 		if higher && live != last && live != f.replicas() || raisedTarget(a, f.target) > 0 && !a.HasTarget() || otherWindow(a, f.window) > 0 && !a.HasWindow() {
@@ -71,7 +78,7 @@ func uphold(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, 
 			}
 			told, resets = &t.Restored, fmt.Sprintf("%d since %s", n+1, since.UTC().Format(time.RFC3339))
 		}
-		moved = len(f.decided) < len(decided)
+		moved = len(f.decided) < len(before.decided)
 		return hold(ctx, client, a, f, now, resets)
 	})
 	if schemas.CodeOf(err) == schemas.CodeNotFound { // it was deleted with its floor
@@ -105,7 +112,8 @@ func contest(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler,
 		"annotations": map[string]any{
 			cluster.AnnotationContested: a.SetBy(), cluster.AnnotationExpires: now.Add(truce).UTC().Format(time.RFC3339),
 			cluster.AnnotationFloor: nil, cluster.AnnotationUserMinReplicas: nil, cluster.AnnotationResets: nil,
-			cluster.AnnotationDecided: nil, cluster.AnnotationTarget: nil, cluster.AnnotationUserTarget: nil, cluster.AnnotationWindow: nil, cluster.AnnotationUserWindow: nil,
+			cluster.AnnotationDecided: nil, cluster.AnnotationLiveFloor: nil,
+			cluster.AnnotationTarget: nil, cluster.AnnotationUserTarget: nil, cluster.AnnotationWindow: nil, cluster.AnnotationUserWindow: nil,
 		},
 	}}
 	spec := map[string]any{}

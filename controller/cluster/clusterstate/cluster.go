@@ -169,6 +169,7 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 			out.Floor, out.Expires = &floor, expires
 		}
 		_, out.Held = a.Object.GetAnnotations()[cluster.AnnotationFloor]
+		out.Live = a.LiveFloor()
 		out.Least, out.Most = a.Bounds().Min, a.Bounds().Max
 	}
 	own := policies[serviceOf(c.ID)]
@@ -236,6 +237,15 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 		*list = append(*list, back.Component)
 	}
 	return t, err
+}
+
+// SetLiveFloors implements [controller.Cluster].
+func (cl *Cluster) SetLiveFloors(ctx context.Context, now time.Time, floors map[schemas.ComponentID]schemas.LiveFloor) (int, error) {
+	_, _, scalers, _, err := cl.look(ctx)
+	if err != nil {
+		return 0, err
+	}
+	return bind.SetLiveFloors(ctx, cl.client, scalers, now, floors)
 }
 
 // wishes has the policies, or the error of reading them.

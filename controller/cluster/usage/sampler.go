@@ -40,17 +40,22 @@ const (
 // Options configure a [Sampler].
 type Options struct {
 	Scope cluster.Scope
-	Clock clock.Clock  // the default is the real one
-	Log   *slog.Logger // the default is slog.Default()
+	// RecentOnly means that the samples come from another source. The sampler then keeps only what
+	// [Sampler.Recent] returns, and warns of a failure only when it begins.
+	RecentOnly bool
+	Clock      clock.Clock  // the default is the real one
+	Log        *slog.Logger // the default is slog.Default()
 }
 
 // Sampler is a [schemas.UsageSource] that measures while Run runs.
 type Sampler struct {
-	client *cluster.Client
-	opts   Options
+	client   *cluster.Client
+	opts     Options
+	measured chan struct{}
 
 	mu      sync.Mutex
 	buckets map[time.Time]*bucket
+	recent  recent
 }
 
 var _ schemas.UsageSource = (*Sampler)(nil)
@@ -99,12 +104,13 @@ func New(client *cluster.Client, opts Options) *Sampler {
 	if opts.Log == nil {
 		opts.Log = slog.Default()
 	}
-	return &Sampler{client: client, opts: opts, buckets: map[time.Time]*bucket{}}
+	return &Sampler{client: client, opts: opts, measured: make(chan struct{}, 1), buckets: map[time.Time]*bucket{}}
 }
 
 // Run measures at every full interval until ctx ends. It logs a reading that fails, and
 // continues with the next one.
 func (s *Sampler) Run(ctx context.Context) {
+	failed := false
 	for {
 		now := s.opts.Clock.Now()
 		next := now.Truncate(interval).Add(interval)
@@ -122,11 +128,13 @@ func (s *Sampler) Run(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil:
 			return
+		case s.opts.RecentOnly && (err == nil || failed):
 		case err != nil:
 			s.opts.Log.Warn("usage was not read", "error", err)
 		case len(missing) > 0:
 			s.opts.Log.Info("pods without metrics; their components have no reading", "components", len(missing), "first", missing[0])
 		}
+		failed = err != nil
 	}
 }
 
@@ -139,6 +147,14 @@ func (s *Sampler) Read(ctx context.Context) (missing []schemas.ComponentID, err 
 	found, missing, err := s.read(ctx, now)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.recent.add(now.Truncate(interval), found)
+	select {
+	case s.measured <- struct{}{}:
+	default: // the receiver has yet to take the last one
+	}
+	if s.opts.RecentOnly {
+		return missing, err
+	}
 	start := now.Truncate(schemas.DefaultStep)
 	maps.DeleteFunc(s.buckets, func(t time.Time, _ *bucket) bool { return t.Before(start.Add(-keep)) })
 	b := s.buckets[start]
@@ -186,9 +202,11 @@ func (s *Sampler) Read(ctx context.Context) (missing []schemas.ComponentID, err 
 
 // reading is the reading of one component.
 type reading struct {
-	replicas int32 // all pods
-	ready    int32 // those that are Ready
-	floor    int32 // minReplicas of the autoscaler
+	replicas int32   // all pods
+	ready    int32   // those that are Ready
+	measured int32   // those of them that have metrics
+	serving  float64 // their CPU usage
+	floor    int32   // minReplicas of the autoscaler
 	setup    *schemas.Setup
 	requests schemas.Requests
 	newest   time.Time
@@ -234,6 +252,10 @@ func (s *Sampler) read(ctx context.Context, now time.Time) (map[schemas.Componen
 		memory, both := containers(m, schemas.Memory)
 		if !ok || !both {
 			return
+		}
+		if p.ready {
+			p.of.measured++
+			p.of.serving += cpu
 		}
 		p.of.usage[schemas.CPU] += cpu
 		p.of.usage[schemas.Memory] += memory

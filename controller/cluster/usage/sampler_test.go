@@ -481,3 +481,37 @@ func BenchmarkRead(b *testing.B) {
 	<-stopped
 	b.ReportMetric(float64(peak-min(peak, before))/(1<<20), "heap-MiB")
 }
+
+func TestRecentReadingsAreThoseOfReadyPods(t *testing.T) {
+	f := start(t)
+	web := schemas.ComponentID{Namespace: "default", Service: "shop", Component: "web"}
+	f.server.Load("k", pod("a", "web", true)+pod("new", "web", true)+pod("starting", "web", false))
+	nan := math.NaN()
+	for _, step := range []struct {
+		name   string
+		minute time.Duration
+		cpu    string
+		want   []float64
+	}{
+		{"the first reading", 0, "1", []float64{nan, nan, nan, 1}},
+		{"the next one", 1, "2", []float64{nan, nan, 1, 2}},
+		{"a minute is left out", 3, "3", []float64{1, 2, nan, 3}},
+		{"the clock goes back", 2, "4", []float64{nan, nan, nan, 4}},
+		{"the metrics are outdated", 9, "", []float64{nan, nan, nan, nan}},
+		{"for an hour", 63, "", nil},
+	} {
+		now := noon.Add(step.minute * time.Minute)
+		f.clock.SetTime(now.Add(time.Second))
+		if step.cpu != "" {
+			f.server.Load("k", metrics("a", now, step.cpu, "1Mi")+metrics("starting", now, "8", "1Mi"))
+		}
+		if _, err := f.Read(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		<-f.Measured()
+		got, at := f.Recent(web)
+		if diff := cmp.Diff(step.want, got[max(0, len(got)-4):], cmpopts.EquateNaNs()); diff != "" || !at.Equal(now) {
+			t.Errorf("%s: up to %s (-want +got):\n%s", step.name, at, diff)
+		}
+	}
+}

@@ -58,7 +58,7 @@ export function Component({id}) {
       <section class="card" aria-labelledby="why">
         <h2 id="why">Why the floor is what it is</h2>
         <${Loaded} query=${query} what="The decision" rows=${5}>${() => c.decision
-          ? html`<${Explanation} decision=${c.decision} mode=${c.mode} />`
+          ? html`<${Explanation} decision=${c.decision} mode=${c.mode} live=${c.liveFloor} />`
           : html`<${Empty} title="No decision yet">The next run of the pipeline cycle makes one.<//>`}<//>
       </section>
       <section class="card" aria-labelledby="earlier">

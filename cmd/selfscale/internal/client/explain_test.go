@@ -163,3 +163,20 @@ func TestTheFloorThatHoldsNowIsExplained(t *testing.T) {
 		}
 	}
 }
+
+func TestALiveFloorIsExplained(t *testing.T) {
+	for want, live := range map[string]wire.LiveFloor{
+		"The live floor is 7: the usage rises.":         {Replicas: 7, Message: "the usage rises"},
+		"There is no live floor now: nothing is known.": {Message: "nothing is known"},
+		"There is no live floor now: no reading asks":   {},
+	} {
+		x := wire.Component{
+			Policy: wire.Policy{Mode: schemas.Auto}, LiveFloor: &live,
+			Decision: &wire.Decision{MinReplicas: 3, Reason: schemas.FloorRaised, Applied: true, Live: &wire.Live{Price: 250, MaxReplicas: 12}},
+		}
+		var b strings.Builder
+		if err := tell(cli.Console{Out: &b, Width: 300}, &x, cli.TableOutput); err != nil || !strings.Contains(b.String(), want) || !strings.Contains(b.String(), "250") {
+			t.Errorf("%v, the explanation is\n%s\nwant the price and %q in it", err, &b, want)
+		}
+	}
+}

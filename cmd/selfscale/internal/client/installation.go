@@ -503,7 +503,7 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 		say("", "Nothing has been decided about it yet.")
 	} else {
 		state := "it is in force"
-		if len(d.Moves) < 2 {
+		if len(d.Moves) < 2 && d.Live == nil {
 			state += " until " + stamp(d.Expires) + ", unless it is renewed"
 		}
 		switch {
@@ -523,6 +523,15 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 				floors = append(floors, fmt.Sprintf("%d from %s", m.MinReplicas, m.From.UTC().Format("15:04")))
 			}
 			say("", "It changes with the forecast until the next decision: %s UTC. This one expires at %s.", strings.Join(floors, ", "), stamp(d.Expires))
+		}
+		if live := x.LiveFloor; live != nil && d.Live != nil && x.Policy.Mode == schemas.Auto {
+			say("", "Each minute, the controller computes a live floor of up to %d from the newest usage, and the higher floor applies. "+
+				"It adds a pod if that lowers the risk of too few pods by at least 1 in %.0f.", d.Live.MaxReplicas, d.Live.Price)
+			if live.Replicas > 0 {
+				say("", "The live floor is %d: %s.", live.Replicas, live.Message)
+			} else {
+				say("", "There is no live floor now: %s.", cmp.Or(live.Message, "no reading asks for more than your own minReplicas"))
+			}
 		}
 	}
 	if n := x.NextFloor; n != nil && x.Policy.Mode != schemas.Off {
@@ -591,6 +600,9 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 			highest := ""
 			if len(d.Moves) > 1 {
 				highest = ", the highest floor until the next decision"
+			}
+			if d.Live != nil {
+				highest += ", without live floors"
 			}
 			say("", "The same computation, made again now, gives %s%s.", replicas.Count(floor, "replica"), highest)
 		}

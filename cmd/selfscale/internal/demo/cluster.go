@@ -2,6 +2,7 @@ package demo
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"sync"
@@ -45,7 +46,16 @@ type Cluster struct {
 type floor struct {
 	replicas int32
 	expires  time.Time
-	decision schemas.Decision // with the floors that follow
+	decision schemas.Decision   // with the floors that follow
+	live     *schemas.LiveFloor // nil if there may be none
+}
+
+// at returns the higher one of the decided and the live floor.
+func (f *floor) at(now time.Time) int32 {
+	if f.live != nil {
+		return max(f.decision.FloorAt(now), f.live.Replicas)
+	}
+	return f.decision.FloorAt(now)
 }
 
 // NewCluster returns the cluster at the beginning of the replay. All of its services are
@@ -200,15 +210,18 @@ func (b *binder) Bind(ctx context.Context, state *framework.CycleState, k *frame
 	c := b.cluster
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	f := floor{expires: d.Expires, decision: schemas.Decision{MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Moves: d.Moves}}
+	f.live = d.Live.Keep(c.floors[k.Component].live)
+	f.replicas = f.at(c.clock.Now())
 	present := *d
-	present.MinReplicas = d.FloorAt(c.clock.Now())
+	present.MinReplicas = f.replicas
 	status := b.BindPlugin.Bind(ctx, state, k, &present)
 	if !status.IsSuccess() {
 		return status
 	}
 	delete(c.floors, k.Component)
-	if w := c.sim.Workload(k.Component); w != nil && d.MinReplicas > w.MinReplicas {
-		c.floors[k.Component] = floor{present.MinReplicas, d.Expires, schemas.Decision{MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Moves: d.Moves}}
+	if w := c.sim.Workload(k.Component); w != nil && (d.MinReplicas > w.MinReplicas || f.live != nil) {
+		c.floors[k.Component] = f
 	}
 	return status
 }
@@ -224,7 +237,7 @@ func (c *Cluster) Discover(context.Context) ([]controller.Component, error) {
 		w := c.sim.Workload(id)
 		x.Least, x.Most = w.MinReplicas, w.MaxReplicas
 		f, ok := c.floors[id]
-		if x.Held = ok; ok && f.replicas > w.MinReplicas {
+		if x.Held, x.Live = ok, f.live; ok && f.replicas > w.MinReplicas {
 			x.Floor, x.Expires = &f.replicas, f.expires
 		}
 		out = append(out, x)
@@ -250,13 +263,8 @@ func (c *Cluster) ReconcileFloors(_ context.Context, now time.Time, keep func(sc
 		case !now.Before(f.expires):
 			out.Expired = append(out.Expired, id)
 		default:
-			if n := f.decision.FloorAt(now); n != f.replicas {
-				f.replicas = n
-				c.floors[id] = f
-				out.Moved++
-				if err := c.sim.SetBounds(id, n, f.decision.MaxReplicas); err != nil {
-					return out, err
-				}
+			if err := c.move(id, f, now, &out.Moved); err != nil {
+				return out, err
 			}
 			continue
 		}
@@ -267,4 +275,42 @@ func (c *Cluster) ReconcileFloors(_ context.Context, now time.Time, keep func(sc
 		delete(c.floors, id)
 	}
 	return out, nil
+}
+
+// move sets the present number of a floor, and counts a change.
+func (c *Cluster) move(id schemas.ComponentID, f floor, now time.Time, changes *int) error {
+	before := f.replicas
+	f.replicas = f.at(now)
+	if c.floors[id] = f; f.replicas == before {
+		return nil
+	}
+	*changes++
+	return c.sim.SetBounds(id, f.replicas, f.decision.MaxReplicas)
+}
+
+// SetLiveFloors implements [controller.Cluster].
+func (c *Cluster) SetLiveFloors(_ context.Context, now time.Time, floors map[schemas.ComponentID]schemas.LiveFloor) (written int, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id, f := range c.floors {
+		if f.live != nil {
+			live := floors[id]
+			live.Replicas, f.live = min(live.Replicas, f.decision.MaxReplicas), &live
+			err = errors.Join(err, c.move(id, f, now, &written))
+		}
+	}
+	return written, err
+}
+
+// Recent implements [controller.Usage]. Like the autoscalers, it knows the usage of the minute before.
+func (c *Cluster) Recent(id schemas.ComponentID) ([]float64, time.Time) {
+	at, w := c.clock.Now().Add(-time.Minute), c.sim.Workload(id)
+	if w == nil {
+		return nil, at
+	}
+	trace, readings := w.Demand[schemas.CPU], make([]float64, 60)
+	for age := range readings {
+		readings[len(readings)-1-age] = trace.At(at.Add(-time.Duration(age) * time.Minute))
+	}
+	return readings, at
 }

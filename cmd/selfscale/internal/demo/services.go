@@ -29,6 +29,7 @@ func (s Services) Components(context.Context) ([]wire.Component, error) {
 			ID: wire.NewComponentID(id), Policy: wire.NewPolicy(&policy),
 			Target:     &wire.Target{APIVersion: target.APIVersion, Kind: target.Kind, Name: target.Name, Scalable: true},
 			Autoscaler: "HorizontalPodAutoscaler/" + target.Name, CurrentReplicas: &target.CurrentReplicas, Requests: map[string]float64{},
+			LiveFloor: (*wire.LiveFloor)(s.floors[id].live),
 		}
 		for r, v := range s.sim.Workload(id).Requests {
 			c.Requests[string(r)] = v

@@ -167,6 +167,7 @@ func waysOf(o *cli.ReplayOptions) []tried {
 		tried{"floors by a timetable (cron)", always(savings.Way{Floors: savings.Cron})},
 		tried{"floors as needed yesterday", always(savings.Way{Floors: savings.Yesterday})},
 		tried{"self-scaling", always(ours)},
+		tried{perfect, always(savings.Way{Floors: savings.Perfect})},
 	)
 }
 
@@ -233,11 +234,14 @@ func (f *Frontier) write(w io.Writer, form string) error {
 	return err
 }
 
+// perfect names the way that nobody can choose. It does not compete with the others.
+const perfect = "a perfect forecast (the limit)"
+
 // best reports whether no other way has fewer bad minutes and fewer replica-hours.
 func (f *Frontier) best(i int) bool {
 	x := f.Ways[i].Outcome
-	return !slices.ContainsFunc(f.Ways, func(y Way) bool {
-		return y.BadMinutes <= x.BadMinutes && y.ReplicaHours <= x.ReplicaHours && (y.BadMinutes < x.BadMinutes || y.ReplicaHours < x.ReplicaHours)
+	return f.Ways[i].Name != perfect && !slices.ContainsFunc(f.Ways, func(y Way) bool {
+		return y.Name != perfect && y.BadMinutes <= x.BadMinutes && y.ReplicaHours <= x.ReplicaHours && (y.BadMinutes < x.BadMinutes || y.ReplicaHours < x.ReplicaHours)
 	})
 }
 

@@ -84,7 +84,7 @@ func (w *workload) replayed(start time.Time) *savings.Workload {
 	out := &savings.Workload{Workload: replay.Workload{
 		Demand: map[schemas.Resource]replay.Trace{}, Requests: schemas.Requests{}, Utilization: w.Targets,
 		MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, StartUp: cmp.Or(w.LeadTime, schemas.DefaultPolicy().LeadTime), Behavior: w.Behavior,
-	}}
+	}, Live: !strings.HasPrefix(w.Autoscaler, "ScaledObject/")}
 	// Memory does not move with the number of pods, unless the autoscaler scales on it.
 	for r := range w.Targets {
 		out.Requests[r] = w.Requests[r]

@@ -76,15 +76,14 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 	if o.Auth == cli.AuthKubernetes {
 		w.access = access.NewCache(accesskubernetes.New(client.Dynamic, client.TokenKeys, o.Audience), clock.RealClock{})
 	}
-	sampler := usage.New(client, usage.Options{Scope: scope, Log: log})
+	sampler := usage.New(client, usage.Options{Scope: scope, RecentOnly: o.Prometheus.Server != "", Log: log})
+	w.usage, w.measured = sampler, sampler.Measured()
 	var source schemas.UsageSource = sampler
 	w.run = func(ctx context.Context) error {
 		defer events.Stop()
 		var all sync.WaitGroup
 		all.Go(func() { watched.Run(ctx) })
-		if o.Prometheus.Server == "" {
-			all.Go(func() { sampler.Run(ctx) })
-		}
+		all.Go(func() { sampler.Run(ctx) })
 		all.Wait()
 		return nil
 	}

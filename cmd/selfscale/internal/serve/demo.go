@@ -46,7 +46,7 @@ func demoWorld(o cli.ServeOptions) (*world, error) {
 	retention.Heads[schemas.SamplesHead] = 96
 	retention.Runs, retention.Grace = 24*time.Hour, 24*time.Hour
 	return &world{
-		cluster: cluster, services: demo.Services{Cluster: cluster}, trainValues: values,
+		cluster: cluster, usage: cluster, services: demo.Services{Cluster: cluster}, trainValues: values,
 		clock: cluster.Clock(), simulation: cluster,
 		collector: func(backfill time.Duration) jobs.Func {
 			return collector.New(cluster.Source(), collector.Options{Backfill: backfill})

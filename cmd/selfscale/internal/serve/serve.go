@@ -48,6 +48,8 @@ import (
 type world struct {
 	cluster     controller.Cluster
 	changed     <-chan struct{} // nil if there is no watch
+	usage       controller.Usage
+	measured    <-chan struct{} // nil if usage does not tell of new readings
 	services    api.Services
 	trainValues api.TrainValuesStore
 	clock       clock.Clock
@@ -179,7 +181,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 	}
 	counts := controller.NewMetrics(0)
 	s.controller, err = controller.New(controller.Config{
-		Cluster: w.cluster, Changed: w.changed, Runs: s.pipelines.Submitter(), Pipelines: workflows.Pipelines(),
+		Cluster: w.cluster, Changed: w.changed, Usage: w.usage, Measured: w.measured, Runs: s.pipelines.Submitter(), Pipelines: workflows.Pipelines(),
 		Store:     func(context.Context) (*artifact.Store, error) { return store, nil },
 		Plans:     plans,
 		Retention: &controller.Retention{SweepOptions: w.retention, Schedule: nightly},

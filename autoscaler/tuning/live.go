@@ -1,0 +1,133 @@
+package tuning
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/live"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// mayFollow reports whether a component with a policy and these requests may have live floors. They
+// need a HorizontalPodAutoscaler that scales on CPU usage and on no custom metric, and a policy that
+// does not slow floors down.
+func mayFollow(p *schemas.Policy, requests schemas.Requests) bool {
+	hpa := strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/") || p.CPUUtilizationFrom == "" && p.CreateHPA
+	return hpa && p.Mode == schemas.Auto && p.Hold == 0 && p.MaxStep == 0 && p.LeadTime <= live.MaxLeadTime && requests[schemas.Custom] == 0
+}
+
+// Prepare applies a choice to a candidate: see [Apply]. If the choice counts on live floors, it allows
+// them. If there can be none, for example because the controller may be dead, the candidate gets the
+// fallback of the choice and the user's own target.
+func Prepare(k *framework.Candidate, c *schemas.Choice) {
+	p := k.Policy
+	if price := Price(Apply(&p, c).LivePrice); price > 0 {
+		if cpu := k.Series[schemas.CPU]; k.Moves && mayFollow(&p, k.Requests) && cpu != nil && k.Now.Sub(cpu.End()) < 2*schemas.DefaultStep {
+			k.Live = live.Allow(cpu, price.inPods(&c.Alone), k.Requests[schemas.CPU]*p.PeakUtilization, min(p.MaxReplicas, k.Room()))
+		}
+		if k.Live == nil {
+			p = k.Policy
+			Apply(&p, c.WithoutLive())
+		}
+	}
+	k.Policy = p
+}
+
+// careful is the factor on the price for live floors that are somewhat higher.
+const careful = 1.5
+
+// liveLadder returns the floors that are tried where there may be live floors, the cheapest first. A
+// nowcast can be too careful or too bold for a component, so they differ in their price. The forecast
+// of quarter hours adds what a nowcast does not know: weekdays, holidays and events.
+func liveLadder(price Price) []setting {
+	out := []setting{{}}
+	for _, live := range []Price{min(.75*price, 55), careful * price, 2 * careful * price} {
+		s := setting{quantile: .9, live: live}
+		switch {
+		case s.live < 20:
+			s.quantile = .75
+		case s.live > 80:
+			s.quantile = .95
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+// follows reports whether the component may have live floors.
+func (p *Past) follows() bool {
+	w := &p.Workload
+	return p.Live && p.Series[schemas.CPU] != nil && w.Utilization[schemas.CPU] > 0 && w.StartUp <= live.MaxLeadTime
+}
+
+// inPods returns a price in minutes of one pod. Alone is the week under the autoscaler alone.
+func (p Price) inPods(alone *schemas.Outcome) float64 {
+	return math.Round(float64(p) * alone.Hours / (Days * 24))
+}
+
+// sight is what the controller knows in a minute. Allowed has no price, and is nil if too little is known.
+type sight struct {
+	allowed *schemas.Live
+	nowcast live.Nowcast
+}
+
+// seen returns the time of the newest reading in a minute. Like the autoscaler, the controller knows the
+// usage of the minute before.
+func (r *Review) seen(minute int) time.Time {
+	return r.start.Add(time.Duration(minute)*time.Minute - delay)
+}
+
+// look returns the sight of each minute.
+func (r *Review) look() []sight {
+	p, w := r.past, &r.past.Workload
+	series, trace := p.Series[schemas.CPU], w.Demand[schemas.CPU]
+	out := make([]sight, r.days*minutesADay)
+	var allowed *schemas.Live
+	for m := range out {
+		seen := r.seen(m)
+		if since := seen.Sub(series.Start); since%series.Step == 0 {
+			past := series.Slice(0, int(since/series.Step))
+			allowed = live.Allow(&past, 0, w.Requests[schemas.CPU]*p.PeakUtilization, w.MaxReplicas)
+		}
+		if n := int(seen.Sub(trace.Start)/time.Minute) + 1; allowed != nil && 0 < n && n <= len(trace.Values) {
+			out[m] = sight{allowed, live.Look(&allowed.Rhythm, w.StartUp, trace.Values[:n], seen)}
+		}
+	}
+	return out
+}
+
+// floorsOf returns the floor of each minute: the higher one of the decided and the live floor.
+func (r *Review) floorsOf(s setting) ([]int32, error) {
+	if s.live == 0 {
+		return r.floorsAt(s.quantile), nil
+	}
+	s = setting{quantile: s.quantile, live: s.live}
+	if out := r.withLive[s]; out != nil {
+		return out, nil
+	}
+	if r.made.sights == nil {
+		r.made.sights = r.look()
+	}
+	out := slices.Clone(r.floorsAt(s.quantile))
+	var follower live.Follower
+	for d := range r.days {
+		// The first week has no week before it, and is only there to choose from.
+		alone, err := r.outcome(r.past.own(), r.start.Add(time.Duration(max(Days, d))*day))
+		if err != nil {
+			return nil, err
+		}
+		price := s.live.inPods(&alone)
+		for m := d * minutesADay; m < (d+1)*minutesADay; m++ {
+			if x := &r.made.sights[m]; x.allowed != nil {
+				allowed := *x.allowed
+				allowed.Price = price
+				out[m] = max(out[m], follower.Next(&allowed, &x.nowcast, r.seen(m)).Replicas)
+			}
+		}
+	}
+	r.withLive[s] = out
+	return out, nil
+}

@@ -1,0 +1,100 @@
+package tuning_test
+
+import (
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/autoscaler/tuning"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// waves swell and ebb within an hour, at other times on each day.
+func waves(at time.Time) float64 {
+	m := at.Sub(today).Minutes()
+	return 3 * math.Exp(.8*math.Sin(m/7.3+3*math.Sin(m/97))+.4*math.Sin(m/41))
+}
+
+func TestLiveFloorsCatchWhatHasNoRhythm(t *testing.T) {
+	p := past(waves)
+	p.ForecastEvery = time.Hour
+	without, _, err := p.Choose(tuning.Balanced)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Live = true
+	with, _, err := p.Choose(tuning.Balanced)
+	if err != nil || with.Best.LivePrice == 0 || with.Best.Short > without.Best.Short/2 || with.Best.Hours > without.Best.Hours {
+		t.Fatalf("%+v instead of %+v, %v; want half of the minutes for no more pods", with.Best, without.Best, err)
+	}
+	if *with.Fallback != without.Floor {
+		t.Errorf("the fallback is %+v, want %+v", with.Fallback, without.Floor)
+	}
+}
+
+func TestAReplayedLiveFloorKnowsOnlyTheMinutesBefore(t *testing.T) {
+	change := today.Add(-5*time.Hour + 7*time.Minute)
+	floors := func(factor float64) (out []int32) {
+		p := past(func(at time.Time) float64 {
+			if at.Before(change) {
+				return steady(at)
+			}
+			return factor * steady(at)
+		})
+		err := p.Review(today.Add(-day)).Minutes(&schemas.Outcome{LivePrice: 30}, func(m *replay.Minute) {
+			if !m.Start.After(change.Add(time.Minute)) {
+				out = append(out, m.MinReplicas)
+			}
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return out
+	}
+	usual, risen := floors(1), floors(2)
+	if n := len(usual) - 1; !slices.Equal(usual[:n], risen[:n]) || risen[n] <= usual[n] {
+		t.Errorf("the floors end with %v and %v, want a difference only in the minute after the rise", usual[n-9:], risen[n-9:])
+	}
+}
+
+func TestWithoutLiveFloorsTheFallbackApplies(t *testing.T) {
+	choice := &schemas.Choice{
+		Alone:    schemas.Outcome{Target: .7, Hours: 10 * 7 * 24},
+		Floor:    schemas.Outcome{Target: .7, Quantile: .9, LivePrice: 45},
+		Best:     schemas.Outcome{Target: .8, Quantile: .75, LivePrice: 20, StabilizationSeconds: 60},
+		Fallback: &schemas.Outcome{Target: .7, Quantile: .99},
+	}
+	prepared := func(change func(*framework.Candidate)) *framework.Candidate {
+		k := &framework.Candidate{
+			Now: today, Moves: true, Policy: policy(), Series: past(steady).Series, Requests: schemas.Requests{schemas.CPU: .5},
+			Target: &framework.Target{CurrentReplicas: 9},
+		}
+		k.Policy.Tuning, k.Policy.CPUUtilizationFrom = schemas.TuningApply, "HorizontalPodAutoscaler/web"
+		change(k)
+		tuning.Prepare(k, choice)
+		return k
+	}
+	if k := prepared(func(*framework.Candidate) {}); k.Live == nil || k.Live.Price != 200 || k.Live.MaxReplicas != 14 || k.Policy.TunedTarget != .8 {
+		t.Errorf("%+v, want a price of 200, half as many pods more than ever needed, and the best target", k.Live)
+	}
+	if k := prepared(func(k *framework.Candidate) { k.Target.Limit(2, "a quota") }); k.Live == nil || k.Live.MaxReplicas != 11 {
+		t.Errorf("%+v, want no more than the 11 pods that have room", k.Live)
+	}
+	for name, change := range map[string]func(*framework.Candidate){
+		"a dead controller": func(k *framework.Candidate) { k.Moves = false },
+		"mode Shadow":       func(k *framework.Candidate) { k.Policy.Mode = schemas.Shadow },
+		"a ScaledObject":    func(k *framework.Candidate) { k.Policy.CPUUtilizationFrom = "ScaledObject/web" },
+		"a custom metric":   func(k *framework.Candidate) { k.Requests[schemas.Custom] = 100 },
+		"maxStep":           func(k *framework.Candidate) { k.Policy.MaxStep = 1 },
+		"slow pods":         func(k *framework.Candidate) { k.Policy.LeadTime = 20 * time.Minute },
+		"old samples":       func(k *framework.Candidate) { k.Now = today.Add(time.Hour) },
+		"no samples":        func(k *framework.Candidate) { k.Series = nil },
+	} {
+		if k := prepared(change); k.Live != nil || k.Policy.Quantile != .99 || k.Policy.TunedTarget != 0 || k.Policy.TunedWindow != 0 {
+			t.Errorf("with %s: %+v and %+v, want the fallback with the user's own settings", name, k.Live, k.Policy)
+		}
+	}
+}

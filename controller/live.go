@@ -1,0 +1,65 @@
+package controller
+
+import (
+	"cmp"
+"context"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/live"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Usage has the newest readings of the components.
+type Usage interface {
+	// Recent returns the CPU usage of a component in the last hour, with one reading a minute, and
+	// the time of the last one. An unknown reading is NaN. The time is zero until the first attempt
+	// to read.
+	Recent(id schemas.ComponentID) (readings []float64, at time.Time)
+}
+
+// follower follows the usage of a component. Replicas is its last live floor.
+type follower struct {
+	live.Follower
+	replicas int32
+}
+
+// outdated is the age at which readings no longer count for live floors.
+const outdated = 2 * time.Minute
+
+// live is the turn that computes and writes the live floors.
+func (c *Controller) live(ctx context.Context, now time.Time) error {
+	c.mu.Lock()
+	f := c.facts
+	c.mu.Unlock()
+	if !f.known {
+		return nil // the floors of the controller before stay for now
+	}
+	followers := map[schemas.ComponentID]*follower{}
+	floors := map[schemas.ComponentID]schemas.LiveFloor{}
+	blind := 0
+	for id, d := range f.decisions {
+		if d.Live == nil || !d.Applied || !now.Before(d.Expires) {
+			continue
+		}
+		readings, at := c.config.Usage.Recent(id)
+		if at.IsZero() {
+			return nil
+		}
+		if now.Sub(at).Abs() >= outdated {
+			readings, at = nil, now.Truncate(time.Minute)
+		}
+		x := cmp.Or(c.followers[id], &follower{})
+		need := x.Follow(d.Live, d.Policy.LeadTime, readings, at)
+		if followers[id], floors[id] = x, need.Floor(); !need.Known() {
+			blind++
+		}
+		if need.Replicas > max(x.replicas, d.FloorAt(now)) {
+			c.config.Logger.InfoContext(ctx, "live floor rises", "component", id.String(), "replicas", need.Replicas, "reason", floors[id].Message)
+		}
+		x.replicas = need.Replicas
+	}
+	c.followers = followers
+	written, err := c.config.Cluster.SetLiveFloors(ctx, now, floors)
+	c.metrics.followed(len(floors)-blind, blind, written)
+	return err
+}

@@ -1,0 +1,53 @@
+package controller_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/live"
+	"github.com/self-scaling/self-scaling/controller"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// readings are the same for all components.
+type readings struct {
+	values []float64
+	at     time.Time
+}
+
+func (r *readings) Recent(schemas.ComponentID) ([]float64, time.Time) { return r.values, r.at }
+
+func TestLiveFloorsFollowTheUsage(t *testing.T) {
+	usage := &readings{}
+	w := newWorld(t, func(c *controller.Config) { c.Usage = usage })
+	week := slices.Repeat([]float64{3, 3.2, 3.1}, 7*24*20)
+	w.applied, w.live = true, live.Allow(schemas.SeriesOfMinutes(noon.AddDate(0, 0, -7), week), 100, 1, 10)
+	w.decide(schemas.FloorRaised, 2, "web")
+	if w.turn("live", "store", "live"); w.cluster.live != nil {
+		t.Fatalf("before the first reading, the live floors are set to %v", w.cluster.live)
+	}
+	after := func(minutes time.Duration, values ...float64) schemas.LiveFloor {
+		if w.clock.Step(minutes * time.Minute); len(values) > 0 {
+			usage.values, usage.at = append(usage.values, values...), w.clock.Now()
+		}
+		w.turn("store", "live")
+		return w.cluster.live[web("web")]
+	}
+	same(t, "at the usual usage", int32(4), after(1, week[:60]...).Replicas)
+	risen := after(1, 4.5)
+	same(t, "in a burst", int32(5), risen.Replicas)
+	w.restart()
+	same(t, "under the next controller", risen, after(0))
+
+	w.cluster.components = []controller.Component{{ID: web("web"), Mode: schemas.Auto, Held: true, Live: &risen}}
+	w.turn("components")
+	if s := w.cluster.published[0]; *s.Asked != 5 || !strings.HasPrefix(s.Message, "the live floor is 5: the CPU usage was 4.5 cores at 12:02 UTC") {
+		t.Errorf("the status has the floor %d: %s", *s.Asked, s.Message)
+	}
+	if got := after(4); got.Replicas != 0 || !strings.Contains(got.Message, "no usable reading") {
+		t.Errorf("without readings, the live floor is %+v", got)
+	}
+	same(t, "after the decision has expired", schemas.LiveFloor{}, after(60, 4))
+}
