@@ -29,7 +29,7 @@ func TestBalance(t *testing.T) {
 	r.deploy(t,
 		workload{name: "web", cpu: fmt.Sprint(requestCores), hpas: 1,
 			load: fmt.Sprintf("-base=.01 -peak=.07 -at=%s -for=9m -start=10s -peers=web", clock(begin.Add(4*time.Minute)))},
-		workload{name: "db", cpu: fmt.Sprint(requestCores), hpas: 1, load: "-base=.01 -peak=.01",
+		workload{name: "db", cpu: fmt.Sprint(requestCores), hpas: 1, load: "-base=0 -peak=0",
 			policy: fmt.Sprintf(`announced: [{name: test, minReplicas: 4, start: "%s", end: "%s"}]`, clock(begin.Add(8*time.Minute)), clock(begin.Add(20*time.Minute)))},
 	)
 	r.install(t, "controller.replicas=1", "api.enabled=false", "schedules.train.suspend=true")

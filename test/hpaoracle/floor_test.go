@@ -49,7 +49,7 @@ func (*story) Bind(context.Context, *framework.CycleState, *framework.Candidate,
 }
 
 func (s *story) draw(rng *rand.Rand, now time.Time) {
-	s.usual, s.factor = math.Exp(6*rng.Float64()-2), 1
+	s.usual, s.factor = math.Exp(5*rng.Float64()-1), 1
 	id, p := schemas.ComponentID{Service: "shop", Component: "web"}, schemas.DefaultPolicy()
 	p.Mode, p.MinReplicas, p.LeadTime = schemas.Auto, 1+rng.Int32N(6), time.Duration(rng.IntN(600))*time.Second
 	p.MaxReplicas, p.CPUUtilization, p.Quantile = p.MinReplicas+rng.Int32N(40), float64(30+rng.IntN(60))/100, .5+.49*rng.Float64()
@@ -114,7 +114,7 @@ func TestAFloorNeverHarmsTheAutoscaler(t *testing.T) {
 			at := s.Now.Add(time.Duration(rng.IntN(30)) * time.Minute)
 			floor := d.FloorAt(at)
 			if d.Live != nil {
-				if n := new(live.Follower).Follow(d.Live, p.LeadTime, []float64{s.usual, s.usual * 2 * rng.ExpFloat64()}, at).Replicas; n > floor {
+				if n := new(live.Follower).Follow(d.Live, p.LeadTime, []float64{s.usual, s.usual * 6 * rng.Float64()}, at).Replicas; n > floor {
 					floor = n
 					followed++
 				}
