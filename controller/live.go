@@ -2,7 +2,7 @@ package controller
 
 import (
 	"cmp"
-"context"
+	"context"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/live"

@@ -68,7 +68,8 @@ func (p Price) inPods(alone *schemas.Outcome) float64 {
 	return math.Round(float64(p) * alone.Hours / (Days * 24))
 }
 
-// sight is what the controller knows in a minute. Allowed has no price, and is nil if too little is known.
+// sight is what the controller knows in a minute. Allowed is nil if too little is known. Each replay
+// sets its price.
 type sight struct {
 	allowed *schemas.Live
 	nowcast live.Nowcast
@@ -122,9 +123,8 @@ func (r *Review) floorsOf(s setting) ([]int32, error) {
 		price := s.live.inPods(&alone)
 		for m := d * minutesADay; m < (d+1)*minutesADay; m++ {
 			if x := &r.made.sights[m]; x.allowed != nil {
-				allowed := *x.allowed
-				allowed.Price = price
-				out[m] = max(out[m], follower.Next(&allowed, &x.nowcast, r.seen(m)).Replicas)
+				x.allowed.Price = price
+				out[m] = max(out[m], follower.Next(x.allowed, &x.nowcast, r.seen(m)).Replicas)
 			}
 		}
 	}

@@ -161,8 +161,8 @@ func (r *Review) floorsAt(level float64) []int32 {
 	}
 	next, floor := 0, int32(0)
 	for m := range out {
-		now := r.start.Add(time.Duration(m) * time.Minute)
-		if now.Add(-delay).Sub(r.start)%replicas.MoveEvery == 0 {
+		if since := time.Duration(m) * time.Minute; (since-delay)%replicas.MoveEvery == 0 {
+			now := r.start.Add(since)
 			for ; next < len(forecasts) && !forecasts[next].Origin.Add(delay).After(now); next++ {
 				newest[forecasts[next].Resource] = forecasts[next]
 			}
