@@ -87,9 +87,10 @@ func (r *Review) look() []sight {
 	series, trace := p.Series[schemas.CPU], w.Demand[schemas.CPU]
 	out := make([]sight, r.days*minutesADay)
 	var allowed *schemas.Live
+	renew := min(p.each(), 2*series.Step) // a rhythm describes the next hour
 	for m := range out {
 		seen := r.seen(m)
-		if since := seen.Sub(series.Start); since%series.Step == 0 {
+		if since := seen.Sub(series.Start); since%renew == 0 {
 			past := series.Slice(0, int(since/series.Step))
 			allowed = live.Allow(&past, 0, w.Requests[schemas.CPU]*p.PeakUtilization, w.MaxReplicas)
 		}

@@ -44,6 +44,7 @@ func TestAReplayedLiveFloorKnowsOnlyTheMinutesBefore(t *testing.T) {
 			}
 			return factor * steady(at)
 		})
+		p.ForecastEvery = schemas.DefaultStep
 		err := p.Review(today.Add(-day)).Minutes(&schemas.Outcome{LivePrice: 30}, func(m *replay.Minute) {
 			if !m.Start.After(change.Add(time.Minute)) {
 				out = append(out, m.MinReplicas)

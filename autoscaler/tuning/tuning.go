@@ -210,7 +210,8 @@ func (p *Past) others(own setting) []setting {
 		return nil // a target would be a new metric for the autoscaler
 	}
 	var out []setting
-	for _, target := range append([]float64{own.target}, targets...) {
+	// The highest target is mostly the cheapest one. After it, the search gives up on others early.
+	for _, target := range slices.Backward(append([]float64{own.target}, targets...)) {
 		if target != own.target && (target < own.target || target > cmp.Or(p.MaxTarget, maxTarget)) {
 			continue
 		}
