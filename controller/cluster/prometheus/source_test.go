@@ -271,7 +271,10 @@ func TestABackfillIsGentle(t *testing.T) {
 func TestAChunkThatIsTooLargeIsHalved(t *testing.T) {
 	buckets := map[time.Time]int{}
 	refused := 0
+	var mu sync.Mutex // queries arrive side by side
 	s := answer(t, func(query string, start, end time.Time) (int, string) {
+		mu.Lock()
+		defer mu.Unlock()
 		if end.Sub(start) > 3*time.Hour {
 			refused++
 			return 422, `{"status":"error","errorType":"execution","error":"query processing would load too many samples into memory in query execution"}`
@@ -469,10 +472,13 @@ func TestTheReadingsOfSeveralOwnersAreAddedUp(t *testing.T) {
 func TestAnswersThatAreTooLongAreNotRead(t *testing.T) {
 	long := strings.Repeat(" ", 1<<20)
 	read := 0
+	var mu sync.Mutex // queries arrive side by side
 	s := answer(t, func(_ string, start, end time.Time) (int, string) {
 		if end.Sub(start) > 2*time.Hour {
 			return 200, strings.Repeat(long, prometheus.MaxAnswer>>20) + none
 		}
+		mu.Lock()
+		defer mu.Unlock()
 		read++
 		return 200, none
 	})
