@@ -26,8 +26,7 @@ func Flat(seed uint64, days int) []float64 { return usage(seed, days, 1) }
 // usage is [Usage] with the given chance of [Flat].
 func usage(seed uint64, days int, flat float64) []float64 {
 	r := rand.New(rand.NewPCG(seed, 0x9e3779b97f4a7c15))
-	between := func(a, b float64) float64 { return a + (b-a)*r.Float64() }
-	chance := func(p float64) bool { return r.Float64() < p }
+	between, chance := dice{r}.between, dice{r}.chance
 
 	profile := func() []float64 { // of a day, around 0
 		p := make([]float64, Day)
