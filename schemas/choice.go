@@ -21,13 +21,15 @@ type Outcome struct {
 	// StabilizationSeconds is the stabilization window for scaling down. 0 means that the
 	// autoscaler keeps its own.
 	StabilizationSeconds int32 `json:"stabilizationSeconds,omitempty"`
-	// Short is the number of minutes in which the demand is more than the Ready pods
-	// request.
+	// Short is the number of minutes in which the demand is more than the capacity of the
+	// Ready pods.
 	Short int `json:"short"`
-	// Hot is the number of minutes in which pods use more than 90 % of what they request.
+	// Hot is the number of minutes in which pods use more than 90 % of their capacity.
 	Hot int `json:"hot,omitempty"`
 	// Hours adds up the hours of all pods.
 	Hours float64 `json:"hours"`
+	// Starts is the number of pods that are started.
+	Starts int `json:"starts,omitempty"`
 }
 
 // Choice says how a component is best scaled, as a replay of its last days shows.
@@ -44,6 +46,8 @@ type Choice struct {
 	// Fallback is the best floor without live floors, with the target that the autoscaler has. It
 	// applies while there can be none. It is nil if the choice has not tried live floors.
 	Fallback *Outcome `json:"fallback,omitempty"`
+	// Reached is the highest usage that warm pods were seen at. An advised target stays below it.
+	Reached Level `json:"reached,omitzero"`
 	// Worse says how the component was worse off for a week than with its autoscaler alone,
 	// if that was the case. Floor and Best are then more careful than the replay suggests.
 	Worse string `json:"worse,omitempty"`
@@ -52,7 +56,7 @@ type Choice struct {
 // WithoutLive returns the choice for a time without live floors.
 func (c *Choice) WithoutLive() *Choice {
 	floor := *cmp.Or(c.Fallback, &c.Alone)
-	return &Choice{Days: c.Days, Alone: c.Alone, Floor: floor, Best: floor, Worse: c.Worse}
+	return &Choice{Days: c.Days, Alone: c.Alone, Floor: floor, Best: floor, Reached: c.Reached, Worse: c.Worse}
 }
 
 // Explain says what the replay shows.
@@ -61,7 +65,7 @@ func (c *Choice) Explain() string {
 	if c.Floor.Quantile == 0 {
 		return alone + ", and no floor would have been worth its price."
 	}
-	return alone + fmt.Sprintf(". With self-scaling's floor, it would have been %s, with %s.", minutes(c.Floor.Short), c.pods(&c.Floor))
+	return alone + fmt.Sprintf(". With self-scaling's floor, it would have been %s, with %s.", minutes(c.Floor.Short), c.pods(&c.Floor)) + c.starts(&c.Floor)
 }
 
 // Advice says how much better other settings of the autoscaler would be. It is empty if none
@@ -77,12 +81,19 @@ func (c *Choice) Advice(autoscaler string) string {
 	if len(settings) == 0 {
 		return ""
 	}
-	advice := fmt.Sprintf("Better value would be %s: %s short of pods, with %s.", strings.Join(settings, " and "), minutes(c.Best.Short), c.pods(&c.Best))
+	advice := fmt.Sprintf("Better value would be %s: %s short of pods, with %s.", strings.Join(settings, " and "), minutes(c.Best.Short), c.pods(&c.Best)) + c.starts(&c.Best)
+	if NeedsFloors(c.Best.StabilizationSeconds) {
+		return advice + " That window is safe only under floors: keep it out of your own manifest."
+	}
 	if strings.HasPrefix(autoscaler, "ScaledObject/") {
 		advice += " Set it in " + autoscaler + ": self-scaling does not change triggers."
 	}
 	return advice
 }
+
+// NeedsFloors reports whether a stabilization window for scaling down is safe only under floors:
+// it is shorter than that of Kubernetes. self-scaling sets such a window only together with a floor.
+func NeedsFloors(windowSeconds int32) bool { return 0 < windowSeconds && windowSeconds < 300 }
 
 // Tunes reports whether other settings of the autoscaler would be better.
 func (c *Choice) Tunes() bool {
@@ -95,6 +106,9 @@ func (c *Choice) Command(id ComponentID, autoscaler string) string {
 	kind, name, _ := strings.Cut(autoscaler, "/")
 	if !c.Tunes() || kind != "HorizontalPodAutoscaler" || id.Namespace == "" {
 		return ""
+	}
+	if NeedsFloors(c.Best.StabilizationSeconds) {
+		return "selfscale manage " + id.String() + " --tuning apply"
 	}
 	var commands []string
 	patch := func(how, patch string) {
@@ -127,4 +141,12 @@ func (c *Choice) pods(o *Outcome) string {
 		return fmt.Sprintf("%.0f %% fewer pods", -percent)
 	}
 	return "as many pods"
+}
+
+// starts compares the pod starts with those under the autoscaler alone, if they differ.
+func (c *Choice) starts(o *Outcome) string {
+	if o.Starts == c.Alone.Starts {
+		return ""
+	}
+	return fmt.Sprintf(" Pod starts: %d instead of %d.", o.Starts, c.Alone.Starts)
 }

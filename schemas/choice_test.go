@@ -10,7 +10,7 @@ import (
 func TestTheCommandThatFollowsAdvice(t *testing.T) {
 	id := schemas.ComponentID{Namespace: "store", Service: "shop", Component: "web"}
 	const target = `kubectl -n store patch hpa web --type=json -p='[{"op":"test","path":"/spec/metrics/0/resource/name","value":"cpu"},{"op":"replace","path":"/spec/metrics/0/resource/target/averageUtilization","value":80}]'`
-	const window = `kubectl -n store patch hpa web --type=merge -p='{"spec":{"behavior":{"scaleDown":{"stabilizationWindowSeconds":60}}}}'`
+	const window = `kubectl -n store patch hpa web --type=merge -p='{"spec":{"behavior":{"scaleDown":{"stabilizationWindowSeconds":900}}}}'`
 	for _, tt := range []struct {
 		name, autoscaler string
 		best             schemas.Outcome
@@ -18,8 +18,8 @@ func TestTheCommandThatFollowsAdvice(t *testing.T) {
 	}{
 		{"nothing", "HorizontalPodAutoscaler/web", schemas.Outcome{Target: .7}, ""},
 		{"a target", "HorizontalPodAutoscaler/web", schemas.Outcome{Target: .8}, target},
-		{"a window", "HorizontalPodAutoscaler/web", schemas.Outcome{Target: .7, StabilizationSeconds: 60}, window},
-		{"both", "HorizontalPodAutoscaler/web", schemas.Outcome{Target: .8, StabilizationSeconds: 60}, target + " && " + window},
+		{"a window", "HorizontalPodAutoscaler/web", schemas.Outcome{Target: .7, StabilizationSeconds: 900}, window},
+		{"both", "HorizontalPodAutoscaler/web", schemas.Outcome{Target: .8, StabilizationSeconds: 900}, target + " && " + window},
 		{"in a ScaledObject", "ScaledObject/web", schemas.Outcome{Target: .8}, ""},
 		{"without an autoscaler", "", schemas.Outcome{Target: .8}, ""},
 	} {

@@ -17,6 +17,9 @@ type History struct {
 	Requests Requests
 	// Replicas is the last known number of pods, nil where it never was.
 	Replicas *int32
+	// Pods has the number of pods at the end of each bucket, NaN where it is not known. It is
+	// nil where it never is.
+	Pods []float64
 }
 
 // End returns the end of the newest bucket of any resource, the zero time where

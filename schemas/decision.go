@@ -189,6 +189,12 @@ type Decision struct {
 	To   time.Time `json:"to"`
 	// Demands holds one entry for each resource that could be used.
 	Demands []Demand `json:"demands,omitempty"`
+	// Memory says which part of the memory counts. It is nil if memory takes no part, or if
+	// the number of pods is not known.
+	Memory *PodMemory `json:"memory,omitempty"`
+	// Plateau is the usage at which pods have gone flat under a raised target. While there is
+	// one, the user's own target holds.
+	Plateau *Level `json:"plateau,omitempty"`
 	// Clamps holds the limits applied, in order: to the largest demand or, where
 	// there is none, to the operator's own minReplicas.
 	Clamps []Clamp `json:"clamps,omitempty"`

@@ -65,7 +65,7 @@ var ours = map[string][]string{
 	"autoscaler/framework/runtime": {"schemas", "autoscaler/framework", "autoscaler/replicas"},
 	"autoscaler/plugins":           {"schemas", "autoscaler/framework/...", "autoscaler/replicas", "autoscaler/plugins/...", "forecast/..."},
 	"autoscaler/replicas":          {"schemas"}, // arithmetic only
-	"autoscaler/sim":               {"schemas", "autoscaler/framework", "autoscaler/replay"},
+	"autoscaler/sim":               {"schemas", "autoscaler/framework", "autoscaler/replay", "autoscaler/hpa"},
 	"autoscaler/replay":            {"schemas", "autoscaler/replicas", "autoscaler/hpa"},
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/pretrained"},

@@ -50,8 +50,10 @@ type Policy struct {
 	CPUUtilization    float64 `json:"cpuUtilization"`
 	MemoryUtilization float64 `json:"memoryUtilization"`
 	// PeakUtilization is the share of a pod's request that should be in use at the
-	// highest reading of a bucket.
+	// highest reading of a bucket: see [Policy.Capacity].
 	PeakUtilization float64 `json:"peakUtilization"`
+	// CPULimit is the CPU limit of a pod as a share of its request, 0 if it has none.
+	CPULimit float64 `json:"cpuLimit,omitempty"`
 	// CPUUtilizationFrom, MemoryUtilizationFrom and PeakUtilizationFrom name the
 	// source of the shares: [FromPolicy], or the user's own autoscaler, such as
 	// "HorizontalPodAutoscaler/web". They are empty for a default; see

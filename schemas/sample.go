@@ -95,6 +95,8 @@ type Sample struct {
 	// CPURequest and MemoryRequest are what one pod requests: cores, bytes.
 	CPURequest    *float64 `json:"cpuRequest,omitempty"`
 	MemoryRequest *float64 `json:"memoryRequest,omitempty"`
+	// CPULimit is the CPU limit of one pod in cores, from a source without Scaling.
+	CPULimit *float64 `json:"cpuLimit,omitempty"`
 	// Custom is nil where the autoscaler scales on no such metric.
 	Custom *Metric `json:"custom,omitempty"`
 	// Minutes has the reading of each minute of the bucket, for CPU and memory, if the
@@ -175,6 +177,11 @@ func (s *Sample) Validate(step time.Duration) error {
 	}
 	if s.CPURequest != nil {
 		if err := CheckQuantity("cpu_request", *s.CPURequest, MaxCPU); err != nil {
+			return err
+		}
+	}
+	if s.CPULimit != nil {
+		if err := CheckQuantity("cpu_limit", *s.CPULimit, MaxCPU); err != nil {
 			return err
 		}
 	}

@@ -24,6 +24,8 @@ type Setup struct {
 	MaxReplicas int32 `json:"max"`
 	// Requests is what one pod requests: cores, bytes.
 	Requests Requests `json:"requests,omitempty"`
+	// CPULimit is the CPU limit of one pod in cores, 0 if it has none.
+	CPULimit float64 `json:"cpuLimit,omitempty"`
 	// Utilization has the targets of the autoscaler, as shares of the request.
 	Utilization map[Resource]float64 `json:"utilization,omitempty"`
 	// Target is the target CPU utilization that self-scaling has set instead of the user's

@@ -78,13 +78,13 @@ spec:
                 minimum: 2
                 maximum: 1000
               memoryUtilization:
-                description: "The target memory usage of a pod, in percent of its request. The default is the target of the user's own autoscaler, or 70."
+                description: "The target memory usage of a pod, in percent of its request. The default is the target of the user's own autoscaler. Without either, memory plays no part."
                 type: integer
                 format: int32
                 minimum: 2
                 maximum: 1000
               peakUtilization:
-                description: "The target usage of a pod at the peak of a quarter of an hour, in percent of its request. The default is 100, or the target of the user's own autoscaler if that is higher."
+                description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors keep peaks below it, and a minute above it is a bad minute. The default is 100 for a CPU target from 70 to 90, and otherwise about the target divided by 0.7. It ends at the CPU limit."
                 type: integer
                 format: int32
                 minimum: 2
@@ -106,7 +106,7 @@ spec:
                 type: string
                 enum: [advise, apply]
               maxTarget:
-                description: "The highest target CPU utilization that self-scaling advises or sets, in percent. The default is 80. Above that, pods run hot."
+                description: "The highest target CPU utilization that self-scaling advises or sets, in percent. The default is 80. A target above 80, or above 8/7 of the user's own, also needs peakUtilization."
                 type: integer
                 format: int32
                 minimum: 2
@@ -239,13 +239,13 @@ spec:
                       minimum: 2
                       maximum: 1000
                     memoryUtilization:
-                      description: "The target memory usage of a pod, in percent of its request. The default is the target of the user's own autoscaler, or 70."
+                      description: "The target memory usage of a pod, in percent of its request. The default is the target of the user's own autoscaler. Without either, memory plays no part."
                       type: integer
                       format: int32
                       minimum: 2
                       maximum: 1000
                     peakUtilization:
-                      description: "The target usage of a pod at the peak of a quarter of an hour, in percent of its request. The default is 100, or the target of the user's own autoscaler if that is higher."
+                      description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors keep peaks below it, and a minute above it is a bad minute. The default is 100 for a CPU target from 70 to 90, and otherwise about the target divided by 0.7. It ends at the CPU limit."
                       type: integer
                       format: int32
                       minimum: 2
@@ -267,7 +267,7 @@ spec:
                       type: string
                       enum: [advise, apply]
                     maxTarget:
-                      description: "The highest target CPU utilization that self-scaling advises or sets, in percent. The default is 80. Above that, pods run hot."
+                      description: "The highest target CPU utilization that self-scaling advises or sets, in percent. The default is 80. A target above 80, or above 8/7 of the user's own, also needs peakUtilization."
                       type: integer
                       format: int32
                       minimum: 2

@@ -49,6 +49,8 @@ type Component struct {
 	// Balance compares the day with one under the autoscaler alone. It is nil if too little
 	// is known of the day.
 	Balance *Balance `json:"balance,omitempty"`
+	// NotReplayed says why the component cannot be replayed, if that is why it has no choice.
+	NotReplayed string `json:"notReplayed,omitempty"`
 }
 
 // Balance compares a day of a component under self-scaling with the same day under the
@@ -59,6 +61,8 @@ type Balance struct {
 	Shadow bool    `json:"shadow,omitempty"`
 	With   Scaling `json:"with"`
 	Alone  Scaling `json:"alone"`
+	// Tuned means that the autoscaler had a target or a window of self-scaling for a part of the day.
+	Tuned bool `json:"tuned,omitempty"`
 	// Spent adds up the hours of the pods that the component has more with self-scaling, minute by
 	// minute, and Saved of those that it has less. Their difference is that of the hours of With and
 	// Alone. Neither falls in the course of a day. Records of old versions lack both.
@@ -81,8 +85,8 @@ type Balance struct {
 
 // Scaling is what a way of scaling comes to.
 type Scaling struct {
-	// Short is the number of minutes in which the component uses more than its Ready pods
-	// request.
+	// Short is the number of minutes in which the component needs more than the capacity of its
+	// Ready pods.
 	Short int `json:"short"`
 	// Hours adds up the hours of all pods.
 	Hours float64 `json:"hours"`

@@ -203,7 +203,7 @@ func (s *Snapshot) Window(now time.Time, days int) (from, to time.Time) {
 // over the buckets of [from, to). All series cover the whole window, and a missing
 // value is NaN. Requests and replicas are the last known ones in the window. A
 // resource without measurements has no series. A metric has one if the autoscaler
-// scaled on it in the newest known bucket. The result needs 32 bytes for each
+// scaled on it in the newest known bucket. The result needs 40 bytes for each
 // bucket and component. In addition, one file is in memory at a time.
 func (s *Snapshot) Histories(ctx context.Context, ids []schemas.ComponentID, from, to time.Time) ([]schemas.History, error) {
 	n := int(to.Sub(from) / s.step)
@@ -236,6 +236,15 @@ func (s *Snapshot) Histories(ctx context.Context, ids []schemas.ComponentID, fro
 			fill(h, res, rows, from, s.step, n, bucket)
 		}
 		newest(h, rows)
+		for k := range rows {
+			if rows[k].Replicas == columnar.Unknown {
+				continue
+			}
+			if h.Pods == nil {
+				h.Pods = missing(n)
+			}
+			h.Pods[bucket(&rows[k])] = float64(rows[k].Replicas)
+		}
 		last[i] = rows[len(rows)-1].Start
 		return nil
 	})

@@ -383,6 +383,7 @@ func TestHistoriesAreDenseAndKeepWhatIsUnknownUnknown(t *testing.T) {
 		{Component: b, Replicas: &four, Requests: schemas.Requests{}, Series: map[schemas.Resource]*schemas.Series{}},
 		{Component: never, Requests: schemas.Requests{}, Series: map[schemas.Resource]*schemas.Series{}},
 	}
+	want[0].Pods, want[1].Pods = series("", map[int][2]float64{0: {3}}).Mean, series("", map[int][2]float64{95: {4}}).Mean
 	if diff := cmp.Diff(want, got, cmpopts.EquateNaNs()); diff != "" {
 		t.Errorf("histories (-want +got):\n%s", diff)
 	}
