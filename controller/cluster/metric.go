@@ -30,8 +30,9 @@ import (
 //
 //   - A metric is a queue or a delay if a word in its name, in its labels or, with KEDA, in
 //     the metadata of its trigger says so: see waiting.
-//   - A trigger of KEDA is a queue unless it reads a monitoring system: see monitoring. That
-//     also holds for the floors that self-scaling itself offers to KEDA.
+//   - A trigger of KEDA is a queue unless it reads a monitoring system: see monitoring.
+//   - A metric that reads a floor or a number of pods would forecast itself: see ownOutput. So
+//     would the memory that each pod holds.
 //
 // Of several such metrics the largest counts, as for the autoscaler. They become one metric
 // in pods.
@@ -39,6 +40,13 @@ import (
 // waiting matches words for queues and delays.
 var waiting = regexp.MustCompile(`(?i)queue|backlog|pending|waiting|unacked|undelivered|messages|kafka|rabbitmq|pubsub|latency|duration|delay|` +
 	`(?:^|[^a-z])(?:sqs|lag|age|depth|length)(?:[^a-z]|$)|(?-i:[a-z](?:Lag|Depth|Length))`)
+
+// ownOutput matches the metrics and the addresses of self-scaling, and the numbers of replicas that
+// kube-state-metrics has.
+var ownOutput = regexp.MustCompile(`selfscaling[_.:]|//[a-z0-9-]*self-scaling-(?:api|controller|standalone)\b|kube_[a-z_]+_replicas`)
+
+// heldByPods matches the names of metrics of memory.
+var heldByPods = regexp.MustCompile(`(?i)(?:^|[_.:])(?:memory|heap)(?:[_.:]|$)`)
 
 // counted matches the names of a histogram's counter, such as
 // http_request_duration_seconds_count. It counts requests and is no delay.
@@ -175,7 +183,7 @@ func describeMetric(m *autoscalingv2.MetricSpec) (name, words string, target *au
 	switch {
 	case m.ContainerResource != nil:
 		c := m.ContainerResource
-		return containerMetric(c.Name, c.Container, c.Target.AverageUtilization), "", &c.Target
+		return containerMetric(c.Name, c.Container, c.Target.AverageUtilization), string(c.Name), &c.Target
 	case m.Pods != nil:
 		id, target = m.Pods.Metric, &m.Pods.Target
 	case m.Object != nil:
@@ -237,6 +245,12 @@ func describeTrigger(name string, triggers []map[string]any) (words, why string)
 func unfit(target float64, words string) string {
 	if !(target >= schemas.MinTarget && target <= schemas.MaxCustom) {
 		return "its target is not a value for each pod (AverageValue)"
+	}
+	if ownOutput.MatchString(words) {
+		return "it reads the floor of self-scaling or a number of pods, which is no load"
+	}
+	if heldByPods.MatchString(words) {
+		return "it measures memory, which grows with the number of pods"
 	}
 	if word := waiting.FindString(counted.ReplaceAllString(words, "")); word != "" {
 		return fmt.Sprintf("it measures what waits (%s), which depends on the number of pods", strings.Trim(word, " =_-./"))
