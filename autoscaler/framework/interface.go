@@ -150,6 +150,11 @@ type Candidate struct {
 	// Requests is what one pod requests. A resource without a known request is
 	// absent.
 	Requests schemas.Requests
+	// Pods has the number of pods in each bucket of the measured series, NaN where it is not
+	// known. It is nil where it never is.
+	Pods []float64
+	// Plateau is that of the decision: see [schemas.Decision].
+	Plateau *schemas.Level
 	// Target is the workload of the component. It is nil if there is no cluster.
 	Target *Target
 	// Moves reports whether the controller changes the floor between this run and the next.
@@ -196,6 +201,17 @@ type Target struct {
 	// room for. It is nil if that is unknown. CapacityReason explains it.
 	CapacityLeft   *int32
 	CapacityReason string
+	// Shared is the room that the workload shares with others. It may be nil.
+	Shared SharedRoom
+}
+
+// SharedRoom is room for which the floors of several components compete, such as a quota. The
+// framework takes from it what it has permitted, and lowers CapacityLeft of those that come later.
+type SharedRoom interface {
+	// Left returns the number of further pods that fit, and explains it.
+	Left() (pods int32, reason string)
+	// Take reserves the room of some pods.
+	Take(pods int32)
 }
 
 // Limit limits the room for further pods, unless a lower limit is known.
@@ -316,6 +332,11 @@ type PermitPlugin interface {
 	// Permit is called once for each component in a run, in the order of the queue.
 	// If it changes d.MinReplicas, it must add a [schemas.Clamp]. Wait keeps the
 	// previous floor, and Rejected releases it.
+	//
+	// A floor may rise between two runs, by its moves and by live floors. After all
+	// components have had their turn, Permit is therefore asked about the highest such
+	// floor, with a copy of the decision. What it leaves of that is the ceiling until the
+	// next run. After Wait or Rejected, the ceiling is the decided floor.
 	Permit(ctx context.Context, state *CycleState, c *Candidate, d *schemas.Decision) *Status
 }
 

@@ -29,6 +29,8 @@ type Component struct {
 	// Requests are the requests of the newest pod or, without pods, of the pod
 	// template. See [PodRequests].
 	Requests schemas.Requests
+	// Limits are the limits of the same pod.
+	Limits schemas.Requests
 	// LeadTime is measured on the number of pods in Starts. It is 0 if there
 	// are none. See [LeadTime].
 	LeadTime time.Duration
@@ -59,6 +61,7 @@ func (c *Component) Unscaled(p *schemas.Policy) string {
 // from the policy, and is therefore not read.
 func (c *Component) BasePolicy() schemas.Policy {
 	p := schemas.DefaultPolicy()
+	p.LimitCPU(c.Limits[schemas.CPU], c.Requests[schemas.CPU])
 	if c.LeadTime > 0 {
 		p.LeadTime = c.LeadTime
 	}
@@ -102,7 +105,7 @@ func (c *Client) ComponentsUnder(ctx context.Context, scope Scope, scalers *Auto
 			return nil, Error("look up workloads", context.Cause(ctx))
 		}
 		component.Target.Conflict = component.Owner.Conflict
-		w.crowd(component)
+		w.crowd(component, f)
 		out = append(out, component)
 	}
 	return out, nil
@@ -115,7 +118,7 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 	newest, leads := f.newest(), f.leads()
 	out.LeadTime, out.Starts = LeadTime(leads), len(leads)
 	if newest != nil {
-		out.Requests = newest.Requests
+		out.Requests, out.Limits = newest.Requests, newest.Limits
 	}
 	if f.err != nil {
 		out.unknown(f.err)
@@ -134,7 +137,7 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 	}
 	out.Target.Scalable, out.TargetUID, out.Replicas = true, l.uid, l.replicas
 	if newest == nil && l.requests != nil {
-		out.Requests = l.requests
+		out.Requests, out.Limits = l.requests, l.limits
 	}
 	return out
 }

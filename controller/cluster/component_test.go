@@ -169,7 +169,7 @@ spec:
 status:
   phase: Running
   conditions:
-  - {type: PodScheduled, status: "True", lastTransitionTime: "2026-03-09T12:00:00Z"}
+  - {type: PodScheduled, status: "True", lastTransitionTime: "2026-03-09T12:01:00Z"}
   - {type: Ready, status: "True", lastTransitionTime: "2026-03-09T12:01:30Z"}
 ---
 apiVersion: autoscaling/v2
@@ -186,7 +186,7 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minRe
 		Target:    &framework.Target{APIVersion: "apps/v1", Kind: "Deployment", Name: "web", Scalable: true, CurrentReplicas: 1},
 		TargetUID: "web", Replicas: 3,
 		Requests: schemas.Requests{schemas.CPU: 1.35}, // b requests no memory, so that the pod's is not known
-		LeadTime: 90 * time.Second, Starts: 1,
+		Limits:   schemas.Requests{}, LeadTime: 90 * time.Second, Starts: 1,
 	}
 	if diff := cmp.Diff(want, components[0], cmpopts.IgnoreFields(cluster.Component{}, "Owner")); diff != "" {
 		t.Errorf("component (-want +got):\n%s", diff)

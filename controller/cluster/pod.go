@@ -50,13 +50,17 @@ type Pod struct {
 	Created   time.Time
 	Running   bool // otherwise it is Pending
 	Ready     bool
-	// Requests are the requests of the pod, see [PodRequests].
-	Requests schemas.Requests
-	// Lead is the time from scheduled to Ready, or 0 if it is unknown.
+	// ReadySince is the time at which a Ready pod has last become so.
+	ReadySince time.Time
+	// Requests and Limits are those of the pod, see [PodRequests].
+	Requests, Limits schemas.Requests
+	// Lead is the time from its creation to Ready, or 0 if it is unknown.
 	Lead time.Duration
 	// Labels and Owner identify the workload.
 	Labels map[string]string
 	Owner  *metav1.OwnerReference
+
+	placement placement
 }
 
 // Scaled has the state of a component's workload and autoscaler.
@@ -97,6 +101,9 @@ func (c *Client) Pods(ctx context.Context, scope Scope) (pods []*Pod, components
 			requests = p.Requests
 		}
 		s.Setup, s.Floor = scalers.Setup(f.ref, requests, f.leads())
+		if p := f.newest(); p != nil && s.Setup != nil {
+			s.Setup.CPULimit = p.Limits[schemas.CPU]
+		}
 		components[f.id] = s
 	}
 	return pods, components, err
@@ -148,39 +155,16 @@ func newPod(id schemas.ComponentID, p *corev1.Pod) *Pod {
 	out := &Pod{
 		Component: id, Namespace: p.Namespace, Name: p.Name, Created: p.CreationTimestamp.Time,
 		Running:  p.Status.Phase == corev1.PodRunning,
-		Requests: PodRequests(&p.Spec), Labels: p.Labels, Owner: metav1.GetControllerOfNoCopy(p),
+		Requests: PodRequests(&p.Spec), Limits: PodLimits(&p.Spec), placement: placementOf(p),
+		Labels: p.Labels, Owner: metav1.GetControllerOfNoCopy(p),
 	}
 	if out.Owner != nil {
 		owner := *out.Owner // a copy, so that the page can be freed
 		out.Owner = &owner
 	}
-	out.Lead, out.Ready = lead(&p.Status)
-	return out
-}
-
-// PodRequests returns the sum of the containers' requests, including those of native
-// sidecars. If one of the containers does not request a resource, that resource is
-// absent. The autoscaler of Kubernetes cannot compute its utilization either.
-func PodRequests(spec *corev1.PodSpec) schemas.Requests {
-	running := slices.Clone(spec.Containers)
-	for _, c := range spec.InitContainers {
-		if c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways {
-			running = append(running, c)
-		}
-	}
-	out := schemas.Requests{}
-next:
-	for _, r := range schemas.PodResources() {
-		var sum float64
-		for _, c := range running {
-			q, ok := c.Resources.Requests[corev1.ResourceName(r)]
-			if !ok {
-				continue next
-			}
-			sum += quantity(&q, r)
-		}
-		if sum > 0 && sum <= r.Limit() {
-			out[r] = sum
+	for _, c := range p.Status.Conditions {
+		if c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue {
+			out.Ready, out.ReadySince, out.Lead = true, c.LastTransitionTime.Time, lead(p, c.LastTransitionTime.Time)
 		}
 	}
 	return out
@@ -203,29 +187,15 @@ func Quantity(q *resource.Quantity, r schemas.Resource) float64 { return quantit
 // maxLead is the longest plausible start of a pod.
 const maxLead = time.Hour
 
-// lead returns the time from scheduled to Ready, and whether the pod is Ready. The time
-// is unknown for a pod that has restarted, because the status has only the last time at
-// which it became Ready.
-func lead(s *corev1.PodStatus) (time.Duration, bool) {
-	var scheduled, ready time.Time
-	isReady, restarted := false, false
-	for _, c := range s.Conditions {
-		switch {
-		case c.Status != corev1.ConditionTrue:
-		case c.Type == corev1.PodScheduled:
-			scheduled = c.LastTransitionTime.Time
-		case c.Type == corev1.PodReady:
-			ready, isReady = c.LastTransitionTime.Time, true
-		}
+// lead returns the time from a pod's creation to Ready, the wait for a node included. It is 0
+// for a pod that has restarted, because the status has only the last time at which it became
+// Ready.
+func lead(p *corev1.Pod, ready time.Time) time.Duration {
+	d := ready.Sub(p.CreationTimestamp.Time)
+	if d <= 0 || d > maxLead || slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.RestartCount > 0 }) {
+		return 0
 	}
-	for _, c := range s.ContainerStatuses {
-		restarted = restarted || c.RestartCount > 0
-	}
-	d := ready.Sub(scheduled)
-	if restarted || scheduled.IsZero() || ready.IsZero() || d <= 0 || d > maxLead {
-		d = 0
-	}
-	return d, isReady
+	return d
 }
 
 // LeadQuantile is the quantile of the pods' lead times that counts. A rise needs its

@@ -1,13 +1,16 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -16,7 +19,7 @@ import (
 // This file finds out whether there is room for more pods of a component. Pods for which
 // there is none serve nobody. If they take the last room, the pods of others have none.
 //
-// A cluster is full if a pod has waited for CPU or memory for a while. A cluster that can add
+// Nodes are full if a pod has waited for their CPU or memory for a while. A cluster that can add
 // nodes has done so by then. A namespace is full if a ResourceQuota says so.
 
 // patience is the time after which a pod that waits for room means that the cluster is full.
@@ -32,10 +35,13 @@ func waits(p *corev1.Pod, now time.Time) bool {
 	return false
 }
 
-// crowd sets the room of a component to 0 if a pod that needs no more has none.
-func (w *workloads) crowd(c *Component) {
+// crowd sets the room of a component to 0 if a pod that needs no more has none: one of its own, or
+// one that may use all of its nodes.
+func (w *workloads) crowd(c *Component, f *found) {
+	newest := cmp.Or(f.newest(), &Pod{})
 	for _, p := range w.waiting {
-		fits := len(c.Requests) > 0
+		own := slices.ContainsFunc(f.pods, func(x *Pod) bool { return x.Name == p.Name && x.Namespace == p.Namespace })
+		fits := len(c.Requests) > 0 && (own || p.placement.covers(&newest.placement))
 		for _, r := range schemas.PodResources() {
 			fits = fits && p.Requests[r] <= c.Requests[r]
 		}
@@ -74,26 +80,62 @@ func (c *Client) Quotas(ctx context.Context, scope Scope) (Quotas, error) {
 // spare is the share of a quota that floors leave to others.
 const spare = 0.1
 
-// Limit limits the room of a component to what the quotas of its namespace leave.
+// Limit limits the room of a component to what the quotas of its namespace leave. The components of
+// a namespace share it: what the floor of one takes counts as used in q.
 func (q Quotas) Limit(c *Component) {
-	for i := range q[c.ID.Namespace] {
-		quota := &q[c.ID.Namespace][i]
-		for name, hard := range quota.Status.Hard {
-			request := 1. // a pod
-			switch name {
-			case corev1.ResourcePods, "count/pods":
-			case corev1.ResourceCPU, corev1.ResourceRequestsCPU:
-				request = c.Requests[schemas.CPU]
-			case corev1.ResourceMemory, corev1.ResourceRequestsMemory:
-				request = c.Requests[schemas.Memory]
-			default:
-				continue
-			}
-			used := quota.Status.Used[name]
-			if most := hard.AsApproximateFloat64(); request > 0 {
-				left := math.Floor(((1-spare)*most - used.AsApproximateFloat64()) / request)
-				c.Target.Limit(int32(min(max(0, left), schemas.MaxReplicas)), fmt.Sprintf("ResourceQuota/%s allows %s of %s, of which %s are used, and floors leave a tenth to others", quota.Name, hard.String(), name, used.String()))
+	room := &quotaRoom{q[c.ID.Namespace], c}
+	if left, reason := room.Left(); reason != "" {
+		c.Target.Limit(left, reason)
+		c.Target.Shared = room
+	}
+}
+
+// quotaRoom is the room that quotas have for the pods of a component.
+type quotaRoom struct {
+	quotas []corev1.ResourceQuota
+	of     *Component
+}
+
+// each visits the entries of the quotas that count the component's pods, with what one pod takes.
+func (r *quotaRoom) each(visit func(q *corev1.ResourceQuota, name corev1.ResourceName, perPod float64)) {
+	requests, limits := r.of.Requests, r.of.Limits
+	for i := range r.quotas {
+		for _, x := range []struct {
+			name   corev1.ResourceName
+			perPod float64
+		}{
+			{corev1.ResourcePods, 1}, {"count/pods", 1},
+			{corev1.ResourceCPU, requests[schemas.CPU]}, {corev1.ResourceRequestsCPU, requests[schemas.CPU]}, {corev1.ResourceLimitsCPU, limits[schemas.CPU]},
+			{corev1.ResourceMemory, requests[schemas.Memory]}, {corev1.ResourceRequestsMemory, requests[schemas.Memory]}, {corev1.ResourceLimitsMemory, limits[schemas.Memory]},
+		} {
+			if _, ok := r.quotas[i].Status.Hard[x.name]; ok && x.perPod > 0 {
+				visit(&r.quotas[i], x.name, x.perPod)
 			}
 		}
 	}
+}
+
+// Left implements [framework.SharedRoom]. The reason is empty if no quota counts the pods.
+func (r *quotaRoom) Left() (left int32, reason string) {
+	left = math.MaxInt32
+	r.each(func(q *corev1.ResourceQuota, name corev1.ResourceName, perPod float64) {
+		hard, used := q.Status.Hard[name], q.Status.Used[name]
+		pods := math.Floor(((1-spare)*hard.AsApproximateFloat64() - used.AsApproximateFloat64()) / perPod)
+		if n := int32(min(max(0, pods), schemas.MaxReplicas)); n < left {
+			left, reason = n, fmt.Sprintf("ResourceQuota/%s allows %s of %s, of which %s are used or promised to floors, and floors leave a tenth to others", q.Name, hard.String(), name, used.String())
+		}
+	})
+	return left, reason
+}
+
+// Take implements [framework.SharedRoom].
+func (r *quotaRoom) Take(pods int32) {
+	r.each(func(q *corev1.ResourceQuota, name corev1.ResourceName, perPod float64) {
+		if q.Status.Used == nil {
+			q.Status.Used = corev1.ResourceList{}
+		}
+		used := q.Status.Used[name]
+		used.Add(*resource.NewMilliQuantity(int64(math.Round(1000*perPod))*int64(pods), q.Status.Hard[name].Format))
+		q.Status.Used[name] = used
+	})
 }

@@ -29,6 +29,10 @@ func TestAFullClusterHasNoRoomForMore(t *testing.T) {
 		{"nobody waits", "", false},
 		{"a pod has waited", pending("a", "{cpu: 250m, memory: 1Mi}", full, time.Hour), true},
 		{"a pod has just begun to wait", pending("a", "{cpu: 250m, memory: 1Mi}", full, time.Minute), false},
+		{"a pod waits for its pool", strings.Replace(pending("a", "{cpu: 1m}", full, time.Hour), "containers:", "nodeSelector: {pool: gpu}, containers:", 1), false},
+		{"a pod waits for its one node", strings.Replace(pending("a", "{cpu: 1m}", full, time.Hour), "containers:",
+			"affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [n1]}]}]}}}, containers:", 1), false},
+		{"a pod waits for the zone of its volume", strings.Replace(pending("a", "{cpu: 1m}", full, time.Hour), "containers:", "volumes: [{name: v, persistentVolumeClaim: {claimName: v}}], containers:", 1), false},
 		{"a larger pod waits", pending("a", "{cpu: 2, memory: 1Mi}", full, time.Hour), false},
 		{"a pod waits for a node of another kind", pending("a", "{cpu: 1m}", "0/3 nodes are available: 3 node(s) didn't match Pod's node affinity/selector.", time.Hour), false},
 	} {
@@ -58,13 +62,14 @@ func TestAQuotaLimitsTheRoom(t *testing.T) {
 		{"none", "", -1},
 		{"of CPU", quota("", "requests.cpu: 10", "requests.cpu: 4"), 20},
 		{"of memory, which is scarcer", quota("", "requests.cpu: 10, requests.memory: 2Gi", "requests.cpu: 4, requests.memory: 1Gi"), 3},
+		{"of limits", quota("", "limits.cpu: 10", "limits.cpu: 4"), 5},
 		{"of pods", quota("", "pods: 10", "pods: 7"), 2},
 		{"that is used up", quota("", "cpu: 1", "cpu: 950m"), 0},
 		{"of something else", quota("", "services: 1", "services: 1"), -1},
 		{"of some pods only", quota("scopes: [BestEffort]", "pods: 1", "pods: 1"), -1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			server, client := start(t, deployment("web", shop, 1)+pod("web-a", shop, ofWeb, requests)+tt.documents)
+			server, client := start(t, deployment("web", shop, 1)+pod("web-a", shop, ofWeb, requests+", limits: {cpu: 1}")+tt.documents)
 			components, err := client.Components(t.Context(), cluster.Scope{})
 			if err != nil {
 				t.Fatal(err)

@@ -74,6 +74,7 @@ type workload struct {
 	selector labels.Selector // nil if it is unknown
 	template map[string]string
 	requests schemas.Requests
+	limits   schemas.Requests
 	replicas int32
 }
 
@@ -163,7 +164,7 @@ func (w *workloads) list(ctx context.Context, namespaces []string) error {
 
 func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.LabelSelector, template *corev1.PodTemplateSpec, replicas *int32) {
 	ref := Ref{m.Namespace, "apps/v1", kind, m.Name}
-	out := &workload{ref: ref, uid: string(m.UID), created: m.CreationTimestamp.Time, template: template.Labels, requests: PodRequests(&template.Spec), replicas: 1}
+	out := &workload{ref: ref, uid: string(m.UID), created: m.CreationTimestamp.Time, template: template.Labels, requests: PodRequests(&template.Spec), limits: PodLimits(&template.Spec), replicas: 1}
 	if replicas != nil {
 		out.replicas = *replicas
 	}

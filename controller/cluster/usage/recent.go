@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -14,45 +15,59 @@ const recentMinutes = 60
 // recent has the CPU usage of the last hour, with a reading for each minute up to at.
 type recent struct {
 	at time.Time
-	of map[schemas.ComponentID][]float64
+	of map[schemas.ComponentID]*hour
 }
+
+// hour has the demand of all Ready pods, and that of one as a share of its request.
+type hour struct{ total, perPod []float64 }
 
 // add adds the readings of a minute. It forgets components without a reading in the last hour, and
 // everything if the clock has gone back.
 func (r *recent) add(at time.Time, found map[schemas.ComponentID]*reading) {
 	passed := int(at.Sub(r.at) / interval)
 	if r.at = at; passed < 0 || passed >= recentMinutes || r.of == nil {
-		r.of = map[schemas.ComponentID][]float64{}
+		r.of = map[schemas.ComponentID]*hour{}
 	}
-	for id, readings := range r.of {
-		for i := copy(readings, readings[passed:]); i < recentMinutes; i++ {
-			readings[i] = math.NaN()
+	for id, h := range r.of {
+		for _, readings := range [][]float64{h.total, h.perPod} {
+			for i := copy(readings, readings[passed:]); i < recentMinutes; i++ {
+				readings[i] = math.NaN()
+			}
 		}
-		if !slices.ContainsFunc(readings, func(v float64) bool { return !math.IsNaN(v) }) {
+		if !slices.ContainsFunc(h.total, func(v float64) bool { return !math.IsNaN(v) }) {
 			delete(r.of, id)
 		}
 	}
 	for id, x := range found {
-		if x.measured == 0 || 2*x.measured < x.ready {
+		if x.cpu.Ready == 0 || 2*x.cpu.Ready < x.ready {
 			continue
 		}
 		if r.of[id] == nil {
-			r.of[id] = slices.Repeat([]float64{math.NaN()}, recentMinutes)
+			unknown := slices.Repeat([]float64{math.NaN()}, recentMinutes)
+			r.of[id] = &hour{unknown, slices.Clone(unknown)}
 		}
-		r.of[id][recentMinutes-1] = x.serving
+		demand := x.cpu.Demand()
+		r.of[id].total[recentMinutes-1], r.of[id].perPod[recentMinutes-1] = demand, demand/float64(x.cpu.Ready)/cmp.Or(x.requests[schemas.CPU], math.NaN())
 	}
 }
 
 // Recent returns the CPU usage of a component in the last hour, with one reading a minute, and the time
 // of the last one. An unknown reading is NaN.
 //
-// Only Ready pods count. What a pod uses to start would otherwise ask for further pods. A pod that has
+// The readings are those of [schemas.CPUReading.Demand], so that a start asks for no further pods. A pod that has
 // just become Ready has no metrics yet, and the others still report its part of the work. So a reading
 // needs the metrics of only half of the Ready pods.
 func (s *Sampler) Recent(id schemas.ComponentID) ([]float64, time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.recent.of[id]), s.recent.at
+	return slices.Clone(cmp.Or(s.recent.of[id], &hour{}).total), s.recent.at
+}
+
+// RecentUtilization is [Sampler.Recent] for the share of their request that the Ready pods use.
+func (s *Sampler) RecentUtilization(id schemas.ComponentID) []float64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(cmp.Or(s.recent.of[id], &hour{}).perPod)
 }
 
 // Measured returns a channel that receives a value after each attempt to read.

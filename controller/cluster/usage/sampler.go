@@ -1,6 +1,7 @@
 // Package usage measures the usage of components through the metrics API
 // (metrics.k8s.io). Once a minute, a [Sampler] adds up the usage of the pods of each
-// component. For each bucket it keeps the mean, the maximum and the number of readings.
+// component, and of CPU their demand: see [schemas.CPUReading].
+// For each bucket it keeps the mean, the maximum and the number of readings.
 // The metrics API has no history, so a Sampler knows only the time in which it ran. A
 // long-running program samples and serves its readings ([Handler]), and a short one asks
 // for them ([Remote]).
@@ -140,8 +141,7 @@ func (s *Sampler) Run(ctx context.Context) {
 
 // Read takes one reading now. It returns the components without a reading, sorted. They
 // have a Ready pod whose metrics are missing or outdated. A total without that pod would
-// look like a drop in usage. A pod that is not Ready yet counts as soon as it has
-// metrics.
+// look like a drop in usage. Of a pod that is not Ready, only the memory counts.
 func (s *Sampler) Read(ctx context.Context) (missing []schemas.ComponentID, err error) {
 	now := s.opts.Clock.Now().UTC()
 	found, missing, err := s.read(ctx, now)
@@ -202,11 +202,10 @@ func (s *Sampler) Read(ctx context.Context) (missing []schemas.ComponentID, err 
 
 // reading is the reading of one component.
 type reading struct {
-	replicas int32   // all pods
-	ready    int32   // those that are Ready
-	measured int32   // those of them that have metrics
-	serving  float64 // their CPU usage
-	floor    int32   // minReplicas of the autoscaler
+	replicas int32              // all pods
+	ready    int32              // those that are Ready
+	cpu      schemas.CPUReading // of those of them that have metrics
+	floor    int32              // minReplicas of the autoscaler
 	setup    *schemas.Setup
 	requests schemas.Requests
 	newest   time.Time
@@ -221,6 +220,7 @@ func (s *Sampler) read(ctx context.Context, now time.Time) (map[schemas.Componen
 	type pod struct {
 		of    *reading
 		ready bool
+		since time.Time
 	}
 	pods := map[podKey]pod{}
 	all, components, err := s.client.Pods(ctx, s.opts.Scope)
@@ -236,11 +236,15 @@ func (s *Sampler) read(ctx context.Context, now time.Time) (map[schemas.Componen
 		r.replicas++
 		if p.Ready {
 			r.ready++
+			// During a rollout the limits may differ. The highest counts, and none is the highest.
+			if limit := p.Limits[schemas.CPU]; r.ready == 1 || limit == 0 || r.cpu.Limit > 0 && limit > r.cpu.Limit {
+				r.cpu.Limit = limit
+			}
 		}
 		if r.requests == nil || p.Created.After(r.newest) {
 			r.requests, r.newest = p.Requests, p.Created
 		}
-		pods[podKey{p.Namespace, p.Name}] = pod{r, p.Ready}
+		pods[podKey{p.Namespace, p.Name}] = pod{r, p.Ready, p.ReadySince}
 	}
 	if err := s.metrics(ctx, func(m *metricsv1beta1.PodMetrics) {
 		key := podKey{m.Namespace, m.Name}
@@ -254,10 +258,9 @@ func (s *Sampler) read(ctx context.Context, now time.Time) (map[schemas.Componen
 			return
 		}
 		if p.ready {
-			p.of.measured++
-			p.of.serving += cpu
+			p.of.cpu.Add(cpu, now.Sub(p.since))
+			p.of.usage[schemas.CPU] = p.of.cpu.Demand()
 		}
-		p.of.usage[schemas.CPU] += cpu
 		p.of.usage[schemas.Memory] += memory
 		delete(pods, key) // a page may contain a pod twice after a change
 	}); err != nil {
