@@ -108,6 +108,7 @@ func (s *settings) step(ctx context.Context, env jobs.Env) error {
 	if err != nil {
 		return err
 	}
+	marked.Log(env.Log)
 	c := inference.Config{HistoryDays: days}
 	if s.cluster.Cluster {
 		step, err := s.onCluster(c, profile, marked)

@@ -69,6 +69,7 @@ func program() jobs.Program {
 			if c.Calendars, err = calendars.Load(); err != nil {
 				return err
 			}
+			c.Calendars.Log(env.Log)
 			c.Options.Horizon = cmp.Or(horizon, future*schemas.StepsPerDay(schemas.DefaultStep), c.Options.Horizon)
 			return trainer.New(c)(ctx, env)
 		}),

@@ -10,6 +10,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,9 +36,10 @@ type Occurrence struct {
 // Calendars holds the events and the time zone of each service. Nil has no events, and the
 // time zone UTC.
 type Calendars struct {
-	zones  map[string]*time.Location // by service, "" for all others
-	events map[string][]event
-	sum    string
+	zones    map[string]*time.Location // by service, "" for all others
+	events   map[string][]event
+	sum      string
+	warnings []string
 }
 
 // Load reads calendars and time zones from the values of command-line flags:
@@ -51,7 +53,7 @@ type Calendars struct {
 // of their calendar. Days, and times without a zone, are in the time zone of the service.
 //
 // The error has the code [schemas.CodeInvalidConfig] if a file or a zone cannot be read, or
-// a folder has no calendar.
+// a folder has no calendar. An event that cannot be read is left out: see [Calendars.Warnings].
 func Load(files, zones []string) (*Calendars, error) {
 	if len(files) == 0 && len(zones) == 0 {
 		return nil, nil
@@ -83,13 +85,16 @@ func Load(files, zones []string) (*Calendars, error) {
 			return nil, err
 		}
 		for _, name := range names {
-			data, err := os.ReadFile(name)
+			data, err := readFile(name)
 			if err != nil {
 				return nil, schemas.Errorf(schemas.CodeInvalidConfig, "calendar: %w", err)
 			}
-			read, err := parse(data, sort)
+			read, warnings, err := parse(data, sort)
 			if err != nil {
 				return nil, schemas.Errorf(schemas.CodeInvalidConfig, "calendar %s: %w", name, err)
+			}
+			for _, w := range warnings {
+				c.warnings = append(c.warnings, "calendar "+name+": "+w)
 			}
 			c.events[service] = append(c.events[service], read...)
 			hash.Write([]byte("calendar\x00" + service + "\x00" + string(rune('0'+sort)) + "\x00"))
@@ -149,6 +154,21 @@ func (c *Calendars) Sum() string {
 		return ""
 	}
 	return c.sum
+}
+
+// Warnings name the events that are left out because they cannot be read.
+func (c *Calendars) Warnings() []string {
+	if c == nil {
+		return nil
+	}
+	return c.warnings
+}
+
+// Log writes the warnings to a log.
+func (c *Calendars) Log(log *slog.Logger) {
+	for _, w := range c.Warnings() {
+		log.Warn("an event of a calendar cannot be read", "cause", w)
+	}
 }
 
 // Of returns the calendar of a service.

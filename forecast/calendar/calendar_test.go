@@ -21,6 +21,23 @@ func vevent(lines ...string) string {
 	return "BEGIN:VEVENT\r\nUID:1@test\r\nDTSTAMP:20260101T000000Z\r\n" + strings.Join(lines, "\r\n") + "\r\nEND:VEVENT"
 }
 
+// outlook is a zone as Outlook defines it.
+const outlook = `BEGIN:VTIMEZONE
+TZID:(UTC-05:00) Detroit\, Toronto
+BEGIN:STANDARD
+DTSTART:16010101T020000
+TZOFFSETFROM:-0400
+TZOFFSETTO:-0500
+RRULE:FREQ=YEARLY;INTERVAL=1;BYDAY=1SU;BYMONTH=11
+END:STANDARD
+BEGIN:DAYLIGHT
+DTSTART:16010101T020000
+TZOFFSETFROM:-0500
+TZOFFSETTO:-0400
+RRULE:FREQ=YEARLY;INTERVAL=1;BYDAY=2SU;BYMONTH=3
+END:DAYLIGHT
+END:VTIMEZONE`
+
 // file writes a calendar and returns its path.
 func file(t testing.TB, name, content string) string {
 	t.Helper()
@@ -98,6 +115,26 @@ func TestWhatIsMarked(t *testing.T) {
 			[]string{"01-06 00:00 to 01-07 00:00 Epiphany (holiday)"}},
 		{"so does the name of the calendar", "", []string{"X-WR-CALNAME:Feiertage in Bayern", vevent("SUMMARY:Epiphany", "DTSTART;VALUE=DATE:20260106")},
 			[]string{"01-06 00:00 to 01-07 00:00 Epiphany (holiday)"}},
+		{"a zone that the file defines, in winter and in summer", "",
+			[]string{vevent("SUMMARY:Sync", `DTSTART;TZID="(UTC-05:00) Detroit, Toronto":20260307T090000`, "DURATION:PT1H", "RRULE:FREQ=DAILY;COUNT=2"), outlook},
+			[]string{"03-07 14:00 to 03-07 15:00 Sync", "03-08 13:00 to 03-08 14:00 Sync"}},
+		{"further dates", "",
+			[]string{vevent("SUMMARY:Match", "DTSTART:20260501T180000Z", "DURATION:PT2H", "RDATE:20260501T180000Z,20260502T100000Z,20260503T100000Z", "EXDATE:20260503T100000Z",
+				"RDATE;VALUE=DATE:20260504", "RDATE;VALUE=PERIOD:20260505T100000Z/PT1H,20260506T100000Z/20260506T130000Z")},
+			[]string{"05-01 18:00 to 05-01 20:00 Match", "05-02 10:00 to 05-02 12:00 Match", "05-04 18:00 to 05-04 20:00 Match", "05-05 10:00 to 05-05 11:00 Match", "05-06 10:00 to 05-06 13:00 Match"}},
+		{"twice on every second Monday", "",
+			[]string{vevent("SUMMARY:Mail", "DTSTART:20250106T090000Z", "DURATION:PT1H", "RRULE:FREQ=WEEKLY;INTERVAL=2;BYDAY=MO;BYHOUR=9,15;UNTIL=20260115")},
+			[]string{"01-05 09:00 to 01-05 10:00 Mail", "01-05 15:00 to 01-05 16:00 Mail"}},
+		{"no end, or an end at the start", "",
+			[]string{vevent("SUMMARY:Push", "DTSTART:20260501T080000Z"), vevent("SUMMARY:Fair", "DTSTART;VALUE=DATE:20260502", "DTEND;VALUE=DATE:20260502")},
+			[]string{"05-01 08:00 to 05-01 08:15 Push", "05-02 00:00 to 05-03 00:00 Fair"}},
+		{"an observance is no holiday", "", []string{"X-WR-CALNAME:Holidays",
+			vevent("SUMMARY:Flag Day", "DTSTART;VALUE=DATE:20260105", `DESCRIPTION:Observance\nTo hide it`),
+			vevent("SUMMARY:Carnaval", "DTSTART;VALUE=DATE:20260107", `DESCRIPTION:Celebración\nVe a Google Calendar > Festivos`),
+			vevent("SUMMARY:Epiphany", "DTSTART;VALUE=DATE:20260106", "DESCRIPTION:Public holiday")},
+			[]string{"01-06 00:00 to 01-07 00:00 Epiphany (holiday)"}},
+		{"broken events cost no other", "", []string{vevent("no property"), "BEGIN:VEVENT", vevent("SUMMARY:Fair", "DTSTART;VALUE=DATE:20260502"), vevent("DTSTART:soon")},
+			[]string{"05-02 00:00 to 05-03 00:00 Fair"}},
 		{"nothing is marked", "", nil, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -123,7 +160,9 @@ func TestWhatCannotBeReadIsNamed(t *testing.T) {
 	}{
 		{"no calendar at all", "time,value\n1,2\n", "", "must be iCalendar"},
 		{"no beginning", ical(vevent("SUMMARY:Launch")), "", `event "Launch": DTSTART must be there`},
-		{"no end", ical(vevent("SUMMARY:Launch", "DTSTART:20260501T080000Z")), "", "DTEND or DURATION must be there"},
+		{"a file that is too large", strings.Repeat(" ", 9<<20), "", "must have at most 8388608 bytes"},
+		{"too many rules", ical(strings.Repeat("RRULE:FREQ=DAILY\n", 2001)), "", "must have at most 2000 rules"},
+		{"no day for a rule", ical(vevent("SUMMARY:Launch", "DTSTART:20260501T080000Z", "RRULE:FREQ=DAILY;BYMONTH=4;BYMONTHDAY=31")), "", "RRULE must name a day that exists"},
 		{"an end before the beginning", ical(vevent("SUMMARY:Launch", "DTSTART:20260501T080000Z", "DTEND:20260501T070000Z")), "", "DTEND must be after DTSTART"},
 		{"no such day", ical(vevent("SUMMARY:Launch", "DTSTART;VALUE=DATE:20260230")), "", `DTSTART must be a date as 20060102, but is "20260230"`},
 		{"no such zone", ical(vevent("SUMMARY:Launch", "DTSTART;TZID=Middle-earth:20260501T080000", "DURATION:PT1H")), "", `but is "Middle-earth"`},
@@ -138,7 +177,13 @@ func TestWhatCannotBeReadIsNamed(t *testing.T) {
 			if tt.zone != "" {
 				zones = []string{tt.zone}
 			}
-			_, err := calendar.Load([]string{file(t, "test.ics", tt.content)}, zones)
+			c, err := calendar.Load([]string{file(t, "test.ics", tt.content)}, zones)
+			if tt.zone == "" && strings.Contains(tt.content, "VEVENT") { // an event stops nothing
+				if err != nil || len(c.Warnings()) != 1 || !strings.Contains(c.Warnings()[0], tt.want) {
+					t.Errorf("warnings %q and error %v, want the warning %q", c.Warnings(), err, tt.want)
+				}
+				return
+			}
 			if schemas.CodeOf(err) != schemas.CodeInvalidConfig || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("error is %v, want %q", err, tt.want)
 			}
@@ -201,6 +246,7 @@ func TestEachServiceHasItsOwn(t *testing.T) {
 func FuzzLoad(f *testing.F) {
 	f.Add(ical(vevent("SUMMARY:Sale", "DTSTART;VALUE=DATE:20260105", "RRULE:FREQ=WEEKLY;BYDAY=MO,TU;INTERVAL=2", "EXDATE;VALUE=DATE:20260106")), "Europe/Berlin")
 	f.Add(ical("X-WR-CALNAME:Holidays", vevent("DTSTART;TZID=America/New_York:20260501T080000", "DURATION:PT1H", "RRULE:FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO")), "UTC")
+	f.Add(ical(outlook, vevent(`DTSTART;TZID="(UTC-05:00) Detroit, Toronto":20260307T090000`, "RDATE:20260309T100000Z/PT1H", "RRULE:FREQ=DAILY;BYHOUR=1,2")), "")
 	f.Add("BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:", "")
 	f.Fuzz(func(t *testing.T, content, zone string) {
 		var zones []string

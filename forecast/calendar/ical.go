@@ -1,7 +1,9 @@
 package calendar
 
 import (
-	"bytes"
+	"cmp"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +25,14 @@ type event struct {
 	// untilUTC says that the rule ends at an instant, and not at a local time.
 	untilUTC bool
 	except   []moment
+	// dates are further occurrences.
+	dates []period
+}
+
+// period is an occurrence, with its duration by local time.
+type period struct {
+	start  moment
+	length time.Duration
 }
 
 // moment is a time of a calendar: in its own zone or, if zone is nil, in that of the
@@ -41,38 +51,22 @@ func (m moment) in(zone *time.Location) time.Time {
 	return time.Date(w.Year(), w.Month(), w.Day(), w.Hour(), w.Minute(), w.Second(), 0, zone)
 }
 
-// maxFile is the greatest size of a calendar. The holidays of all countries in one year
-// need a tenth of it.
-const maxFile = 8 << 20
-
-// parse reads the events of one iCalendar file.
-func parse(data []byte, sort category) ([]event, error) {
-	if len(data) > maxFile {
-		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "must have at most %d bytes, but has %d", maxFile, len(data))
-	}
-	cal, err := ics.ParseCalendar(bytes.NewReader(data))
+// parse reads the events of one iCalendar file. Warnings name those that it cannot read.
+func parse(data []byte, sort category) (_ []event, warnings []string, err error) {
+	cal, err := contentOf(data)
 	if err != nil {
-		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "must be iCalendar: %w", err)
+		return nil, nil, err
 	}
-	var zone *time.Location
-	for _, p := range cal.CalendarProperties {
-		switch p.IANAToken {
-		case "X-WR-CALNAME":
-			if sort == unknown && namesHolidays(p.Value) {
-				sort = holidays
-			}
-		case "X-WR-TIMEZONE":
-			if zone, err = location(p.Value); err != nil {
-				return nil, err
-			}
-		}
+	if sort == unknown && namesHolidays(cal.name) {
+		sort = holidays
 	}
 	var all []event
 	moved := map[string][]moment{} // moved occurrences of recurring events, by UID
-	for _, e := range cal.Events() {
-		read, instead, err := newEvent(e, sort, zone)
+	for _, e := range cal.events {
+		read, instead, err := newEvent(&e.ComponentBase, sort, &cal.zones)
 		if err != nil {
-			return nil, schemas.Errorf(schemas.CodeInvalidConfig, "event %q: %w", text(e, ics.ComponentPropertySummary), err)
+			cal.skip("event", text(&e.ComponentBase, ics.ComponentPropertySummary), err)
+			continue
 		}
 		if instead != nil {
 			moved[e.Id()] = append(moved[e.Id()], *instead)
@@ -82,7 +76,7 @@ func parse(data []byte, sort category) ([]event, error) {
 		}
 	}
 	for i := range all {
-		if all[i].rule != nil {
+		if all[i].rule != nil || all[i].dates != nil {
 			all[i].except = append(all[i].except, moved[all[i].key]...)
 		}
 	}
@@ -92,10 +86,10 @@ func parse(data []byte, sort category) ([]event, error) {
 			all[i].key = name
 		}
 	}
-	return all, nil
+	return all, cal.warnings, nil
 }
 
-func text(e *ics.VEvent, p ics.ComponentProperty) string {
+func text(e *ics.ComponentBase, p ics.ComponentProperty) string {
 	if v := e.GetProperty(p); v != nil {
 		return ics.FromText(v.Value)
 	}
@@ -108,9 +102,36 @@ func namesHolidays(s string) bool {
 	return strings.Contains(s, "holiday") || strings.Contains(s, "feiertag")
 }
 
-// newEvent reads one event, and returns nil if it is cancelled. Instead is the occurrence
+// listed returns each value of the properties of a name, which may have several.
+func listed(e *ics.ComponentBase, name string) (out []ics.IANAProperty) {
+	for _, p := range e.Properties {
+		if p.IANAToken != name {
+			continue
+		}
+		for value := range strings.SplitSeq(p.Value, ",") {
+			p.Value = strings.TrimSpace(value)
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// observance matches the description or the category of a working day in a calendar of holidays.
+// In any language, Google's second line tells the way to the setting that hides such days.
+var observance = regexp.MustCompile(`(?i)^\s*(observances?|gedenktage?)\s*($|[\n,]|in )|^.*\n.*(google.*>|>.*google)`)
+
+// isObservance reports whether people work on the day of a holiday.
+func isObservance(e *ics.ComponentBase) bool {
+	description := text(e, ics.ComponentPropertyDescription)
+	first, _, _ := strings.Cut(description, "\n")
+	return observance.MatchString(description) && !namesHolidays(first) ||
+		slices.ContainsFunc(listed(e, "CATEGORIES"), func(p ics.IANAProperty) bool { return observance.MatchString(p.Value) })
+}
+
+// newEvent reads one event, and returns nil if it is cancelled or an observance.
+// Instead is the occurrence
 // of a recurring event that it replaces.
-func newEvent(e *ics.VEvent, sort category, zone *time.Location) (read *event, instead *moment, err error) {
+func newEvent(e *ics.ComponentBase, sort category, zone *zones) (read *event, instead *moment, err error) {
 	start := e.GetProperty(ics.ComponentPropertyDtStart)
 	if start == nil {
 		return nil, nil, schemas.Errorf(schemas.CodeInvalidConfig, "DTSTART must be there, but is not")
@@ -130,40 +151,70 @@ func newEvent(e *ics.VEvent, sort category, zone *time.Location) (read *event, i
 	if strings.EqualFold(text(e, ics.ComponentPropertyStatus), "CANCELLED") {
 		return nil, instead, nil
 	}
-	if out.length, err = length(e, out.start, days, zone); err != nil {
+	if out.length, err = length(e, out.start, zone); err != nil {
 		return nil, nil, err
 	}
 	if p := e.GetProperty(ics.ComponentPropertyCategories); p != nil && sort == unknown {
 		out.holiday = namesHolidays(p.Value)
 	}
-	for _, p := range e.Properties {
-		switch p.IANAToken {
-		case "RRULE":
-			if out.rule, err = newRule(p.Value); err != nil {
-				return nil, nil, err
-			}
-			_, until, _ := strings.Cut(strings.ToUpper(p.Value), "UNTIL=")
-			until, _, _ = strings.Cut(until, ";")
-			out.untilUTC = strings.HasSuffix(until, "Z")
-		case "EXDATE":
-			for _, v := range strings.Split(p.Value, ",") {
-				one := p
-				one.Value = v
-				m, _, err := newMoment(&one, zone)
-				if err != nil {
-					return nil, nil, err
-				}
-				out.except = append(out.except, m)
-			}
-		case "RDATE", "EXRULE":
-			return nil, nil, schemas.Errorf(schemas.CodeInvalidConfig, "%s must not be used: list the dates as events of their own", p.IANAToken)
+	if (out.holiday || sort == unknown) && isObservance(e) {
+		return nil, instead, nil
+	}
+	if out.length == 0 {
+		// Without an end, a day is a day, and an instant marks its bucket.
+		if out.length = schemas.DefaultStep; days || out.holiday && out.start.wall.Equal(out.start.wall.Truncate(24*time.Hour)) {
+			out.length = 24 * time.Hour
 		}
 	}
-	return &out, instead, nil
+	return &out, instead, out.recur(e, zone)
 }
 
-// length returns the duration of an event.
-func length(e *ics.VEvent, start moment, days bool, zone *time.Location) (time.Duration, error) {
+// recur reads the further occurrences of an event, and their exceptions.
+func (e *event) recur(c *ics.ComponentBase, zone *zones) (err error) {
+	if c.GetProperty("EXRULE") != nil {
+		return schemas.Errorf(schemas.CodeInvalidConfig, "EXRULE must not be used: list the dates in EXDATE")
+	}
+	if rule := strings.ToUpper(text(c, "RRULE")); rule != "" {
+		if e.rule, err = newRule(rule, e.start.wall); err != nil {
+			return err
+		}
+		_, until, _ := strings.Cut(rule, "UNTIL=")
+		until, _, _ = strings.Cut(until, ";")
+		e.untilUTC = strings.HasSuffix(until, "Z")
+	}
+	for _, p := range listed(c, "EXDATE") {
+		m, _, err := newMoment(&p, zone)
+		if err != nil {
+			return err
+		}
+		e.except = append(e.except, m)
+	}
+	for _, p := range listed(c, "RDATE") {
+		end := p
+		p.Value, end.Value, _ = strings.Cut(p.Value, "/")
+		start, day, err := newMoment(&p, zone)
+		if err != nil {
+			return err
+		}
+		if day { // at the event's time of day
+			start = moment{start.wall.Add(e.start.wall.Sub(e.start.wall.Truncate(24 * time.Hour))), e.start.zone}
+		}
+		own := time.Duration(0)
+		if end.IANAToken = "DTEND"; strings.Contains(end.Value, "P") {
+			end.IANAToken = "DURATION"
+		}
+		if end.Value != "" {
+			if own, err = length(&ics.ComponentBase{Properties: []ics.IANAProperty{end}}, start, zone); err != nil {
+				return err
+			}
+		}
+		e.dates = append(e.dates, period{start, cmp.Or(own, e.length)})
+	}
+	return nil
+}
+
+// length returns the duration of an event, or 0 if it has none.
+func length(e *ics.ComponentBase, start moment, zone *zones) (time.Duration, error) {
 	if p := e.GetProperty(ics.ComponentPropertyDtEnd); p != nil {
 		end, _, err := newMoment(p, zone)
 		if err != nil {
@@ -175,7 +226,7 @@ func length(e *ics.VEvent, start moment, days bool, zone *time.Location) (time.D
 		if a, b := start.zone, end.zone; a != nil && b != nil && a.String() != b.String() {
 			d = end.in(nil).Sub(start.in(nil))
 		}
-		if d <= 0 || d > 366*24*time.Hour {
+		if d < 0 || d > 366*24*time.Hour {
 			return 0, schemas.Errorf(schemas.CodeInvalidConfig, "DTEND must be after DTSTART and within a year of it, but is %s", p.Value)
 		}
 		return d, nil
@@ -187,14 +238,13 @@ func length(e *ics.VEvent, start moment, days bool, zone *time.Location) (time.D
 		}
 		return d, nil
 	}
-	if days {
-		return 24 * time.Hour, nil
-	}
-	return 0, schemas.Errorf(schemas.CodeInvalidConfig, "DTEND or DURATION must be there, but neither is")
+	return 0, nil
 }
 
+const dateTime = "20060102T150405"
+
 // newMoment reads a DATE or a DATE-TIME.
-func newMoment(p *ics.IANAProperty, zone *time.Location) (m moment, isDate bool, err error) {
+func newMoment(p *ics.IANAProperty, zone *zones) (m moment, isDate bool, err error) {
 	v := strings.TrimSpace(p.Value)
 	if len(v) == 8 {
 		m.wall, err = time.Parse("20060102", v)
@@ -203,16 +253,16 @@ func newMoment(p *ics.IANAProperty, zone *time.Location) (m moment, isDate bool,
 		}
 		return m, true, nil // a day is in the time zone of the service
 	}
-	m.zone = zone
+	name := zone.usual
 	if ids := p.ICalParameters["TZID"]; len(ids) > 0 {
-		if m.zone, err = location(ids[0]); err != nil {
-			return m, false, err
-		}
+		name = strings.Join(ids, ",")
 	}
 	if rest, ok := strings.CutSuffix(v, "Z"); ok {
 		v, m.zone = rest, time.UTC
+	} else if m.zone, err = zone.named(name); err != nil {
+		return m, false, err
 	}
-	if m.wall, err = time.Parse("20060102T150405", v); err != nil {
+	if m.wall, err = time.Parse(dateTime, v); err != nil {
 		return m, false, schemas.Errorf(schemas.CodeInvalidConfig, "%s must be a time as 20060102T150405Z, but is %q", p.IANAToken, p.Value)
 	}
 	return m, false, nil
@@ -220,7 +270,7 @@ func newMoment(p *ics.IANAProperty, zone *time.Location) (m moment, isDate bool,
 
 // location returns a time zone by its name. Some programs write a path before the name.
 func location(name string) (*time.Location, error) {
-	name = strings.Trim(name, `" `)
+	name = name[:min(len(name), 200)]
 	for rest := name; ; {
 		if loc, err := time.LoadLocation(strings.TrimPrefix(rest, "/")); err == nil && rest != "" && rest != "Local" {
 			return loc, nil
@@ -255,23 +305,31 @@ func duration(s string) (time.Duration, error) {
 			return 0, fail
 		}
 	}
-	if digits > 0 || total <= 0 || total > 366*24*time.Hour {
+	if digits > 0 || total < 0 || total > 366*24*time.Hour {
 		return 0, fail
 	}
 	return total, nil
 }
 
-// newRule reads an RRULE. The event may recur once a day at most.
-func newRule(s string) (*rrule.ROption, error) {
-	r, err := rrule.StrToROptionInLocation(s, time.UTC)
+// newRule reads an RRULE. The event may recur on every day, at up to 24 times of it.
+func newRule(s string, start time.Time) (*rrule.ROption, error) {
+	r, err := rrule.StrToROptionInLocation(strings.TrimSuffix(s, ";"), time.UTC)
 	if err != nil {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "RRULE must be one of RFC 5545, but %q is not: %w", s, err)
 	}
-	if r.Freq > rrule.DAILY || len(r.Byhour)+len(r.Byminute)+len(r.Bysecond) > 0 {
-		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "RRULE must recur no more often than daily, but is %q", s)
+	if r.Freq > rrule.DAILY || max(1, len(r.Byhour))*max(1, len(r.Byminute))*max(1, len(r.Bysecond)) > 24 {
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "RRULE must recur no more often than daily, at up to 24 times of a day, but is %q", s)
 	}
-	if _, err := rrule.NewRRule(*r); err != nil {
+	// The library looks for the next occurrence up to the year 9999. Days repeat every 400 years, so
+	// that a late start shows sooner if there is none.
+	late := *r
+	late.Dtstart, late.Until = start.AddDate((9950-start.Year())/400*400, 0, 0), time.Time{}
+	rule, err := rrule.NewRRule(late)
+	if err != nil {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "RRULE must be one of RFC 5545, but %q is not: %w", s, err)
+	}
+	if _, ok := rule.Iterator()(); !ok {
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "RRULE must name a day that exists, but is %q", s)
 	}
 	return r, nil
 }
@@ -283,13 +341,17 @@ func (e *event) between(from, to time.Time, zone *time.Location) []Occurrence {
 		zone = e.start.zone
 	}
 	wall := func(t time.Time) time.Time { return wallClock(t, zone) }
-	var starts []time.Time
+	var all []period
 	if e.rule == nil {
-		starts = []time.Time{e.start.wall}
+		all = []period{{e.start, e.length}}
 	} else {
 		// Events recur by local time: at nine o'clock in winter and in summer.
 		o := *e.rule
 		o.Dtstart = e.start.wall
+		earliest := wall(from).Add(-e.length - 2*time.Hour)
+		if days := 7 * max(1, o.Interval); o.Freq >= rrule.WEEKLY && o.Count == 0 && days > 0 { // earlier weeks are alike
+			o.Dtstart = o.Dtstart.AddDate(0, 0, max(0, int((earliest.Unix()-o.Dtstart.Unix())/86400)/days-1)*days)
+		}
 		if e.untilUTC {
 			o.Until = wall(o.Until)
 		} else if !o.Until.IsZero() && o.Until.Equal(o.Until.Truncate(24*time.Hour)) {
@@ -299,11 +361,20 @@ func (e *event) between(from, to time.Time, zone *time.Location) []Occurrence {
 		if err != nil {
 			return nil // impossible: newRule has checked the rule
 		}
-		starts = r.Between(wall(from).Add(-e.length-2*time.Hour), wall(to).Add(2*time.Hour), true)
+		for _, s := range r.Between(earliest, wall(to).Add(2*time.Hour), true) {
+			all = append(all, period{moment{s, zone}, e.length})
+		}
 	}
+	for _, d := range e.dates {
+		if at := d.start.in(zone); at.Before(to) && at.Add(d.length+time.Hour).After(from) {
+			all = append(all, period{moment{wall(at), zone}, d.length})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b period) int { return a.start.wall.Compare(b.start.wall) })
 	var out []Occurrence
 next:
-	for _, s := range starts {
+	for _, p := range slices.CompactFunc(all, func(a, b period) bool { return a.start.wall.Equal(b.start.wall) }) {
+		s := p.start.wall
 		for _, x := range e.except {
 			at := x.wall
 			if x.zone != nil {
@@ -314,7 +385,7 @@ next:
 			}
 		}
 		o := Occurrence{
-			Start: moment{s, zone}.in(nil), End: moment{s.Add(e.length), zone}.in(nil),
+			Start: moment{s, zone}.in(nil), End: moment{s.Add(p.length), zone}.in(nil),
 			Summary: e.summary, Key: e.key, Holiday: e.holiday,
 		}
 		if o.Start.Before(to) && from.Before(o.End) {

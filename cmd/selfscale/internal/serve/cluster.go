@@ -134,6 +134,7 @@ func deciding(client *cluster.Client, scope cluster.Scope, namespace string, cal
 		if err != nil {
 			return err
 		}
+		marked.Log(env.Log)
 		named := func(name string) (runtime.Profile, error) {
 			p, err := autoscaler.Profile(name)
 			p.Horizon = framework.Duration(time.Duration(values.FutureDays) * 24 * time.Hour)
