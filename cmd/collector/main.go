@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterflags"
@@ -90,6 +91,7 @@ func program() jobs.Program {
 			f.StringVar(&s.login, "prometheus-config", "", "`file` with the login for -prometheus, in the form of http_config (default: the text in $"+prometheus.LoginVariable+")")
 			f.Var(&s.labels, "prometheus-label", "`label=value` of the series of this cluster, such as cluster=eu-1, if the server has several clusters; may be given several times")
 			f.StringVar(&s.history, "history", "", "`file` of recorded usage to read")
+			f.Var((*prometheus.Labels)(&s.file.Labels), "file-label", "`LABEL=VALUE` of the rows to read, if the file has several clusters")
 			f.Func("file-timezone", "`zone` of times without a time zone in -history, such as UTC or Europe/Madrid", func(text string) (err error) {
 				s.file.Zone, err = history.ParseZone(text)
 				return err
@@ -153,6 +155,10 @@ func (s *settings) recorded(ctx context.Context, env jobs.Env, opts *collector.O
 	f, err := history.Read(ctx, s.history, s.file)
 	if err != nil {
 		return nil, err
+	}
+	env.Log.Info(strings.Join(f.Notes, " "))
+	for _, w := range f.Warnings {
+		env.Log.Warn(w)
 	}
 	if oldest := env.Now.Add(-opts.Retention); f.To.Before(oldest) {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "flag -now must be within %s (the retention) after the end of %s, %s, but is %s",

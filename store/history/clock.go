@@ -25,6 +25,11 @@ type clock struct {
 	day    [10]byte // of the previous time that was parsed fast
 	start  int64    // of that day, in seconds since 1970
 	layout int      // the one that fitted last
+
+	// text is the previous time that was parsed slowly, at its instant, and order dayFirst then.
+	text  []byte
+	at    instant
+	order bool
 }
 
 // errDayFirst means that the dates of a file begin with the day, which a row shows after
@@ -55,9 +60,15 @@ func (c *clock) parse(b []byte) (instant, error) {
 			}
 		}
 	}
+	if len(b) > 0 && string(b) == string(c.text) && c.order == c.dayFirst {
+		return c.at, nil
+	}
 	at, err := c.slow(b)
 	if err == nil && !believable(time.Unix(at.second, 0)) {
 		err = fmt.Errorf("must be of the years 1970 to 2199, but is %s", quote(b))
+	}
+	if err == nil {
+		c.text, c.at, c.order = append(c.text[:0], b...), at, c.dayFirst
 	}
 	return at, err
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -63,7 +64,7 @@ func (f *file) table(head []byte, cr bool) (*table, error) {
 			for i, field := range fields {
 				header[i] = string(bytes.TrimSpace(field))
 			}
-			columns, err = f.layout(header)
+			columns, err = f.layout(header, numbersAfter(head, cr, lines.line, delimiter))
 		} else {
 			err = f.errorf("line %d: %w", lines.line, err)
 		}
@@ -72,6 +73,7 @@ func (f *file) table(head []byte, cr bool) (*table, error) {
 			for _, c := range columns {
 				t.add(c)
 			}
+			f.account.describe(columns)
 			return t, nil
 		}
 		if len(fields) > most {
@@ -82,6 +84,24 @@ func (f *file) table(head []byte, cr bool) (*table, error) {
 		worst = f.errorf("must have a header and rows, but is empty")
 	}
 	return nil, worst
+}
+
+// numbersAfter reports which fields are numbers, or empty, in the row after a line of a text.
+func numbersAfter(head []byte, cr bool, line int64, delimiter byte) []bool {
+	lines := &lineReader{r: bufio.NewReader(bytes.NewReader(head)), cr: cr}
+	var row []byte
+	for lines.line <= line {
+		if row, _ = lines.next(); row == nil {
+			return nil
+		}
+	}
+	fields, _ := split(row, delimiter, nil) // an error appears again where the row is read
+	out := make([]bool, len(fields))
+	for i, field := range fields {
+		_, err := number(field, bytes.Contains(field, []byte(",")))
+		out[i] = err == nil
+	}
+	return out
 }
 
 // scanCSV calls yield for each row.
@@ -132,7 +152,7 @@ func (f *file) emit(r *row, t *table, take func(c *column, k int) error, yield f
 			return r.failed(&t.columns[t.times], err)
 		}
 	}
-	r.names = names{}
+	r.names = names{tags: r.tags[:0]}
 	for k := range t.columns {
 		c := &t.columns[k]
 		if c.kind == ignored || t.wide && c.series == nil {
@@ -144,8 +164,7 @@ func (f *file) emit(r *row, t *table, take func(c *column, k int) error, yield f
 		if err := take(c, k); err != nil {
 			return r.failed(c, err)
 		}
-		if t.wide && !r.quantities.equal(&unknown) {
-			f.complete(&r.names)
+		if t.wide && !math.IsNaN(*r.in(c.kind)) {
 			if err := yield(r); err != nil {
 				return err
 			}

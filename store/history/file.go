@@ -35,14 +35,17 @@ type file struct {
 	comma bool // numbers have decimal commas
 	// sort means that the rows are not in the order of time.
 	sort bool
-	// workloads has the name of the workload of each pod.
-	workloads map[string][]byte
+	// sorted has the rows then, once they are read.
+	sorted *sorted
+	// labels select rows, see [Options.Labels].
+	labels  map[string]string
+	account account
 	// itself is the name of a component that is called as the file.
 	itself []byte
 }
 
 func newFile(name string, in input, zone *time.Location) *file {
-	return &file{name: name, in: in, clock: clock{zone: zone}, workloads: map[string][]byte{}, itself: nameOf(name)}
+	return &file{name: name, in: in, clock: clock{zone: zone}, itself: nameOf(name)}
 }
 
 // errUsage means that a file has no series of any kind, but usage.
@@ -69,23 +72,25 @@ func (f *file) each(ctx context.Context, begin func() func(*row) error) error {
 	}
 }
 
-// pass reads the file once.
-func (f *file) pass(ctx context.Context, add func(*row) error) error {
-	if _, err := f.in.Seek(0, io.SeekStart); err != nil {
-		return schemas.Errorf(schemas.CodeUnavailable, "%s: %w", f.name, err)
-	}
+// pass calls add once for each row.
+func (f *file) pass(ctx context.Context, add func(*row) error) (err error) {
 	if !f.sort {
 		return f.scan(ctx, add)
 	}
-	var rows unsorted
-	if err := f.scan(ctx, rows.add); err != nil {
-		return err
+	if f.sorted == nil {
+		if f.sorted, err = f.sortRows(ctx); err != nil {
+			return err
+		}
 	}
-	return rows.each(ctx, add)
+	return f.sorted.each(ctx, add)
 }
 
 // scan calls yield for each row, in the order of the file.
 func (f *file) scan(ctx context.Context, yield func(*row) error) error {
+	if _, err := f.in.Seek(0, io.SeekStart); err != nil {
+		return schemas.Errorf(schemas.CodeUnavailable, "%s: %w", f.name, err)
+	}
+	f.account, yield = account{}, f.sifted(yield)
 	head := make([]byte, 4)
 	n, err := f.in.ReadAt(head, 0)
 	switch head = head[:n]; {
@@ -102,7 +107,7 @@ func (f *file) scan(ctx context.Context, yield func(*row) error) error {
 }
 
 // headSize is how much of a text shows its form. A header must fit into it.
-const headSize = 1 << 18
+const headSize = maxLine
 
 func (f *file) scanText(ctx context.Context, yield func(*row) error) error {
 	plain, done, err := f.decompress()
@@ -122,13 +127,13 @@ func (f *file) scanText(ctx context.Context, yield func(*row) error) error {
 	peeked, _ := text.Peek(headSize)
 	head := bytes.Clone(peeked)
 	if first := bytes.TrimSpace(head); len(first) > 0 && (first[0] == '{' || first[0] == '[') {
-		return f.scanJSON(ctx, text, first[0] == '[', yield)
+		return f.scanJSON(ctx, text, yield)
 	}
 	lines := &lineReader{name: f.name, r: text, cr: !bytes.Contains(head, []byte("\n"))}
 	t, err := f.table(head, lines.cr)
 	switch {
 	case err == nil:
-		f.comma = t.delimiter != ',' && decimalCommas(head)
+		f.comma = t.delimiter != ',' && decimalCommas(head[:min(len(head), headSize/4)])
 		return f.scanCSV(ctx, lines, t, yield)
 	case isTop(head):
 		if f.any {
@@ -160,25 +165,30 @@ func decimalCommas(head []byte) bool {
 func (f *file) decompress() (plain io.Reader, done func(), err error) {
 	head := make([]byte, 4)
 	n, _ := f.in.ReadAt(head, 0)
+	packed := &meter{Reader: f.in}
 	switch head = head[:n]; {
 	case bytes.HasPrefix(head, []byte{0x1f, 0x8b}):
-		z, err := gzip.NewReader(f.in)
+		z, err := gzip.NewReader(packed)
 		if err != nil {
 			return nil, nil, f.errorf("must be whole: gzip: %w", err)
 		}
-		return z, func() { z.Close() }, nil
+		return &unpacking{meter{Reader: z}, packed}, func() { z.Close() }, nil
 	case bytes.HasPrefix(head, []byte{0x28, 0xb5, 0x2f, 0xfd}):
-		z, err := zstd.NewReader(f.in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(256<<20))
+		z, err := zstd.NewReader(packed, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(256<<20))
 		if err != nil {
 			return nil, nil, f.errorf("must be whole: zstd: %w", err)
 		}
-		return z, z.Close, nil
+		return &unpacking{meter{Reader: z}, packed}, z.Close, nil
 	}
 	return f.in, func() {}, nil
 }
 
 // readError distinguishes files that cannot be read from those that cannot be decompressed.
 func readError(name string, err error) error {
+	var limit exceeded
+	if errors.As(err, &limit) {
+		return schemas.Errorf(schemas.CodeInvalidData, "%s: %w", name, limit)
+	}
 	var path interface{ Timeout() bool } // the method of an error of the operating system
 	if errors.As(err, &path) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return schemas.Errorf(schemas.CodeUnavailable, "%s: %w", name, err)

@@ -2,6 +2,7 @@ package history
 
 import (
 	"math"
+	"path"
 	"slices"
 	"time"
 
@@ -22,6 +23,11 @@ type gatherer struct {
 	// Named means that other columns do.
 	highest float64
 	named   bool
+
+	account  *account
+	pace     pace
+	parts    int   // of all components
+	distance int64 // between two readings, in minutes
 }
 
 // component has the data of one component.
@@ -34,7 +40,19 @@ type component struct {
 	// too.
 	follower *component
 
-	first       int64   // bucket number of index 0, since 1970
+	naming naming
+	// skipped means that its rows are no usage of a workload.
+	skipped bool
+
+	parts map[string]*part
+	pods  int     // among the parts
+	round []entry // the newest
+	// totals means that totals stand beside their parts, and twice that a part has two rows at
+	// one time.
+	totals, twice  bool
+	oldest, newest int64 // times of its rows
+
+	buckets     timeline
 	now         reading // the newest, which may lack pods
 	before      reading
 	cpu, memory usage
@@ -42,16 +60,15 @@ type component struct {
 	// close means that some readings are a minute apart.
 	close bool
 
-	replicas, cpuRequest, memoryRequest levels
+	replicas, cpuRequest, memoryRequest, cpuLimit levels
 }
 
 // reading has what was measured of a component at one time.
 type reading struct {
 	second int64
 	quantities
-	// pods has the pods, and their containers, that were added up.
-	pods  map[string]bool
-	count int // of pods
+	// pause is the time since the reading before, in seconds.
+	pause int64
 	// within is the number of readings in the same minute, up to this one.
 	within int
 }
@@ -74,13 +91,17 @@ type usage struct {
 	minutes   minutes
 }
 
-func newGatherer(name string, bucket int64) *gatherer {
-	return &gatherer{name: name, bucket: bucket, components: map[string]*component{}}
+func newGatherer(f *file, bucket, period int64) *gatherer {
+	return &gatherer{name: f.name, account: &f.account, bucket: bucket, pace: pace{period: period}, components: map[string]*component{}}
 }
 
 // add adds a row.
 func (g *gatherer) add(r *row) error {
 	c, err := g.find(r)
+	if err != nil || c.skipped || string(r.container) == "POD" { // which only holds the network of a pod
+		return err
+	}
+	p, err := g.partOf(c, r)
 	if err != nil {
 		return err
 	}
@@ -91,22 +112,31 @@ func (g *gatherer) add(r *row) error {
 	} else {
 		g.named = g.named || !math.IsNaN(r.cpu) || !math.IsNaN(r.memory)
 	}
-	second := r.second
-	if c.now.second > 0 {
-		if second <= c.now.second && r.again > c.now.second {
-			second = r.again
-		}
-		switch {
-		case second == c.now.second:
-			return c.join(r)
-		case second < c.now.second && r.again > 0:
-			return nil // the order of the rows does not show which of the two hours it is
-		case second < c.now.second:
-			return errUnordered
-		}
-		c.distances.add(second - c.now.second)
-		c.keep(g.bucket)
+	second := max(r.second, 1) // 0 means none
+	// In the hour that clocks repeat, a time that has passed is the second one.
+	if r.again > 0 && r.again >= c.newest && (second < c.newest || second == c.newest && (p == nil || p.second == second)) {
+		second = r.again
 	}
+	switch {
+	case second < c.newest && r.again > 0:
+		return nil // the order of the rows does not show which of the two hours it is
+	case second < c.newest:
+		return errUnordered
+	case second > c.newest && !g.pace.continues(c, p, second):
+		if err := g.begin(c, r, second); err != nil {
+			return err
+		}
+	case p == nil && r.again == 0 && !c.now.merge(&r.quantities):
+		return r.errorf("time", "rows of %s must not repeat a time with other values, but %s comes twice: if they are of pods, add a column pod", c.id, r.time())
+	}
+	if c.newest = second; p != nil {
+		g.enter(c, p, r, second)
+	}
+	return nil
+}
+
+// begin starts the next reading of a component with a row.
+func (g *gatherer) begin(c *component, r *row, second int64) error {
 	if g.rows == 1 {
 		g.first, g.end = second, second
 	}
@@ -114,79 +144,64 @@ func (g *gatherer) add(r *row) error {
 	if g.end-g.first > int64(maxSpan/time.Second) {
 		return r.errorf("time", "the file must cover at most %d days, but %s is further than that from another row", maxSpan/(24*time.Hour), r.time())
 	}
-	c.before, c.now = c.now, reading{second: second, quantities: r.quantities}
-	if r.pod != nil {
-		c.now.pods, c.now.count = map[string]bool{string(r.pod): true, string(r.pod) + "/" + string(r.container): true}, 1
+	if minutes := (g.end - g.first) / 60; minutes*int64(len(g.order)) > maxMinutes {
+		return r.errorf("time", "components times minutes must be at most %d, but the file has %d components and %d minutes up to here", maxMinutes, len(g.order), minutes)
 	}
-	return nil
-}
-
-// join adds a row to the reading of the same time. The usage of pods adds up.
-func (c *component) join(r *row) error {
-	now := &c.now
-	if r.pod == nil {
-		if now.equal(&r.quantities) || r.again > 0 {
-			return nil
-		}
-		return r.errorf("time", "rows of %s must not repeat a time with other values, but %s comes twice: if they are of pods, add a column pod", c.id, r.time())
+	pause := int64(0)
+	if c.oldest == 0 {
+		c.oldest = second
+	} else {
+		pause = second - c.now.second
+		c.distances.add(pause)
+		c.keep(g.bucket)
 	}
-	pod := string(r.pod)
-	container := pod + "/" + string(r.container)
-	if now.pods[container] {
-		return nil
-	}
-	if !now.pods[pod] {
-		now.count++
-	}
-	now.pods[pod], now.pods[container] = true, true
-	now.cpu += r.cpu
-	now.memory += r.memory
-	now.cpuRequest += r.cpuRequest
-	now.memoryRequest += r.memoryRequest
+	c.before, c.now = c.now, reading{second: second, quantities: r.quantities, pause: pause}
 	return nil
 }
 
 // keep adds the newest reading to its buckets.
 func (c *component) keep(length int64) {
+	c.addUp()
 	now := &c.now
-	minute := now.second / 60
-	bucket := minute / length
-	if c.before.second == 0 {
-		c.first = bucket
-	}
-	if now.count > 0 {
-		if math.IsNaN(now.replicas) {
-			now.replicas = float64(now.count)
-		}
-		now.cpuRequest /= float64(now.count)
-		now.memoryRequest /= float64(now.count)
-	}
 	if now.replicas == 0 { // what is asleep uses nothing
 		now.cpu, now.memory = orZero(now.cpu), orZero(now.memory)
 	}
-	i := int(bucket - c.first)
-	c.cpu.add(i, now.cpu)
-	c.memory.add(i, now.memory)
-	c.replicas.set(now.replicas, bucket)
-	c.cpuRequest.set(now.cpuRequest, bucket)
-	c.memoryRequest.set(now.memoryRequest, bucket)
-
-	now.within = 1
-	if minute == c.before.second/60 {
-		now.within = c.before.within + 1
+	for bucket, last := c.covered(length); bucket <= last; bucket++ {
+		i := c.buckets.place(bucket)
+		c.cpu.add(i, now.cpu)
+		c.memory.add(i, now.memory)
+		c.replicas.set(now.replicas, bucket)
+		c.cpuRequest.set(now.cpuRequest, bucket)
+		c.memoryRequest.set(now.memoryRequest, bucket)
+		c.cpuLimit.set(now.cpuLimit, bucket)
 	}
 	if length == 1 { // the buckets are the minutes
 		return
 	}
-	if !c.close && c.before.second > 0 && now.second-c.before.second < 90 {
+	now.within = 1
+	if now.second/60 == c.before.second/60 {
+		now.within = c.before.within + 1
+	}
+	if !c.close && now.pause > 0 && now.pause < 90 {
 		c.close = true
-		c.cpu.minutes.set(&c.before, c.before.cpu)
-		c.memory.minutes.set(&c.before, c.before.memory)
+		c.cpu.minutes.set(c.before.second/60, 1, c.before.cpu)
+		c.memory.minutes.set(c.before.second/60, 1, c.before.memory)
 	}
-	if c.close {
-		c.cpu.minutes.set(now, now.cpu)
-		c.memory.minutes.set(now, now.memory)
+	for minute, last := c.covered(1); c.close && minute <= last; minute++ {
+		c.cpu.minutes.set(minute, now.within, now.cpu)
+		c.memory.minutes.set(minute, now.within, now.memory)
 	}
+}
+
+// covered returns the buckets that the newest reading is for. A loop that sleeps for a minute
+// takes a little longer, and now and then steps over a minute. That is no gap.
+func (c *component) covered(length int64) (first, last int64) {
+	seconds := 60 * length
+	last = c.now.second / seconds
+	if pause := c.now.pause; pause > seconds && 4*pause < 7*seconds && 4*c.before.pause > 3*seconds {
+		return c.before.second/seconds + 1, last
+	}
+	return last, last
 }
 
 func orZero(v float64) float64 {
@@ -227,14 +242,6 @@ func (l levels) newest() float64 {
 	return l[len(l)-1].value
 }
 
-// end returns the bucket after the newest one with a value, or 0.
-func (l levels) end() int64 {
-	if len(l) == 0 {
-		return 0
-	}
-	return int64(l[len(l)-1].last) + 1
-}
-
 // at returns the value of a bucket, or nil. It removes the levels before the
 // bucket, so that one pass over ascending buckets visits each level once.
 func (l *levels) at(bucket int64) *float64 {
@@ -258,20 +265,20 @@ func (g *gatherer) find(r *row) (*component, error) {
 			return next, nil
 		}
 	}
-	g.key = append(g.key[:0], r.namespace...)
-	g.key = append(g.key, 0)
-	g.key = append(g.key, r.service...)
-	g.key = append(g.key, 0)
-	g.key = append(g.key, r.component...)
+	if len(r.service)+len(r.component) > 2*maxNames { // too long to be kept
+		return g.admit(r), nil
+	}
+	g.key = joined(g.key[:0], r.namespace, r.service, r.component)
+	if r.naming == byJob { // a Deployment may have the same name
+		g.key = append(g.key, 0)
+	}
 	c := g.components[string(g.key)]
 	if c == nil {
-		id := r.id()
-		if err := id.Validate(); err != nil {
-			return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: %s %d: %w", r.file, r.where, r.at, err)
+		if len(g.components) == maxComponents {
+			return nil, r.errorf("component", "the file must have at most %d components, but %s is one more", maxComponents, shown(r.id().String()))
 		}
-		c = &component{id: id, namespace: id.Namespace, service: id.Service, name: id.Component}
+		c = g.admit(r)
 		g.components[string(g.key)] = c
-		g.order = append(g.order, c)
 	}
 	if g.last != nil {
 		g.last.follower = c
@@ -280,9 +287,28 @@ func (g *gatherer) find(r *row) (*component, error) {
 	return c, nil
 }
 
+// admit returns a new component for a row.
+func (g *gatherer) admit(r *row) *component {
+	id := r.id()
+	c := &component{id: id, namespace: id.Namespace, service: id.Service, name: id.Component, naming: r.naming, skipped: true}
+	switch err := id.Validate(); {
+	case err != nil:
+		name := id.String()
+		if id.Service == id.Component {
+			name = path.Join(id.Namespace, id.Component)
+		}
+		g.account.refuse(noName, name, schemas.Errorf(schemas.CodeInvalidData, "%s: %s %d: %w", r.file, r.where, r.at, err))
+	case r.naming == byJob:
+		g.account.refuse("pods of a CronJob", id.String(), r.errorf("pod", "must be of a workload that can be scaled, but %s is of a CronJob", quote(r.pod)))
+	default:
+		c.skipped, g.order = false, append(g.order, c)
+	}
+	return c
+}
+
 // is reports whether a row is of this component.
 func (c *component) is(r *row) bool {
-	return string(r.component) == c.name && string(r.service) == c.service && string(r.namespace) == c.namespace
+	return string(r.component) == c.name && string(r.service) == c.service && string(r.namespace) == c.namespace && (r.naming == byJob) == (c.naming == byJob)
 }
 
 // add adds a reading to bucket i, which is not before the newest one.
@@ -328,61 +354,12 @@ func (u *usage) highest(i int) float64 {
 	return u.max[i]
 }
 
-// minutes has a value for each minute, by the day.
-type minutes struct {
-	first int64 // day of index 0, since 1970
-	days  []*[minutesPerDay]float64
-}
-
-const minutesPerDay = 24 * 60
-
-// set sets the minute of a reading, whose day is not before the newest one. Several readings
-// in a minute are averaged.
-func (m *minutes) set(r *reading, v float64) {
-	if math.IsNaN(v) {
-		return
-	}
-	minute := r.second / 60
-	day := minute / minutesPerDay
-	if m.days == nil {
-		m.first = day
-	}
-	for int64(len(m.days)) <= day-m.first {
-		m.days = append(m.days, nil)
-	}
-	d := &m.days[day-m.first]
-	if *d == nil {
-		*d = new([minutesPerDay]float64)
-		for i := range *d {
-			(*d)[i] = math.NaN()
-		}
-	}
-	at := &(*d)[minute%minutesPerDay]
-	if r.within > 1 && !math.IsNaN(*at) {
-		v = *at + (v-*at)/float64(r.within)
-	}
-	*at = v
-}
-
-// readings returns the values from a minute on, or nil if there are none.
-func (m *minutes) readings(from, n int64) schemas.Readings {
-	day := from/minutesPerDay - m.first
-	if day < 0 || day >= int64(len(m.days)) || m.days[day] == nil {
-		return nil
-	}
-	at := from % minutesPerDay // a bucket never has minutes of two days
-	out := m.days[day][at : at+n]
-	if !slices.ContainsFunc(out, func(v float64) bool { return !math.IsNaN(v) }) {
-		return nil
-	}
-	return slices.Clone(out)
-}
-
 // distances counts the distances between two readings of a component.
 type distances struct {
 	minutes [61]uint32 // by their length, rounded to a minute
 	longer  uint32     // than an hour
 	next    int64      // the shortest of those, in seconds
+	longest int64
 }
 
 func (d *distances) add(seconds int64) {
@@ -395,6 +372,7 @@ func (d *distances) add(seconds int64) {
 		d.next = seconds
 	}
 	d.longer++
+	d.longest = max(d.longest, seconds)
 }
 
 // usual returns the median distance in minutes, or 0 if there is none, and how many there
@@ -426,14 +404,22 @@ const (
 // step returns the length of the buckets that the rows need, in minutes: that of the gatherer,
 // or the distance of the rows if it is longer.
 func (g *gatherer) step() (int64, error) {
+	if g.rows == 0 && g.account.refusal != nil {
+		return 0, g.account.refusal
+	}
 	if g.rows == 0 {
 		return 0, schemas.Errorf(schemas.CodeInvalidData, "%s: must have rows, but has a header only", g.name)
 	}
 	shortest := int64(0)
 	var finest *component
-	for _, c := range g.order {
-		if d, _ := c.distances.usual(); d > 0 && (shortest == 0 || d < shortest) {
-			shortest, finest = d, c
+	for _, rows := range []uint32{mixedRows, 1} { // a few rows decide only if nothing has more
+		for _, c := range g.order {
+			if d, n := c.distances.usual(); n >= rows && (shortest == 0 || d < shortest) {
+				shortest, finest = d, c
+			}
+		}
+		if finest != nil && shortest <= 60 {
+			break
 		}
 	}
 	if shortest > 60 {
@@ -443,20 +429,41 @@ func (g *gatherer) step() (int64, error) {
 	for schemas.ValidateStep(time.Duration(step)*time.Minute) != nil {
 		step++
 	}
-	for _, c := range g.order {
-		if d, n := c.distances.usual(); n >= mixedRows && d >= mixedFactor*shortest && d > step {
-			return 0, schemas.Errorf(schemas.CodeInvalidData, "%s: steps must not be mixed, but rows of %s are %s apart, and those of %s %s",
-				g.name, c.id, time.Duration(d)*time.Minute, finest.id, time.Duration(shortest)*time.Minute)
-		}
-	}
+	g.distance = shortest
 	return step, nil
 }
+
+// weed removes the components that are no workloads beside the others.
+func (g *gatherer) weed() {
+	const hour = 3600
+	lasting := slices.ContainsFunc(g.order, func(c *component) bool {
+		d, _ := c.distances.usual()
+		return d == g.distance && c.newest-c.oldest > 24*hour
+	})
+	g.order = slices.DeleteFunc(g.order, func(c *component) bool {
+		switch d, n := c.distances.usual(); {
+		case c.oldest == 0:
+			g.account.skip(noUsage, c.id.String())
+		case n >= mixedRows && d >= mixedFactor*g.distance && d > g.bucket:
+			g.account.skip("rows much further apart than the others", c.id.String())
+		case lasting && c.naming == byPod && c.newest-c.oldest < hour:
+			g.account.skip("pods that ran for less than an hour", c.id.String())
+		default:
+			return false
+		}
+		return true
+	})
+}
+
+// valuesAreMemory reports whether the values without a name are bytes.
+func (g *gatherer) valuesAreMemory() bool { return !g.named && g.highest >= leastMemory }
 
 // leastMemory is less than any component uses, in bytes, and more than any uses in cores.
 const leastMemory = 1e5
 
 // file returns the result.
 func (g *gatherer) file(requests schemas.Requests) *File {
+	g.weed()
 	slices.SortFunc(g.order, func(a, b *component) int { return a.id.Compare(b.id) })
 	f := &File{
 		Name: g.name, Rows: g.rows, Step: time.Duration(g.bucket) * time.Minute,
@@ -465,15 +472,17 @@ func (g *gatherer) file(requests schemas.Requests) *File {
 	}
 	for _, c := range g.order {
 		c.keep(g.bucket)
+		c.parts, c.round = nil, nil
 		c.cpu.average()
 		c.memory.average()
 		if d, _ := c.distances.usual(); d > 1 {
 			c.cpu.minutes, c.memory.minutes = minutes{}, minutes{}
 		}
-		if !g.named && g.highest >= leastMemory {
+		if g.valuesAreMemory() {
 			c.cpu, c.memory = c.memory, c.cpu
 		}
 	}
+	f.Notes, f.Warnings = g.notes(), g.warnings(requests)
 	return f
 }
 
@@ -481,20 +490,23 @@ func minuteTime(m int64) time.Time { return time.Unix(m*60, 0).UTC() }
 
 // history returns the component's series, which end with the bucket before end.
 func (c *component) history(step, end int64, requests schemas.Requests) schemas.History {
-	h := schemas.History{Component: c.id, Series: map[schemas.Resource]*schemas.Series{}, Requests: schemas.Requests{}}
+	h := schemas.History{Component: c.id, Series: map[schemas.Resource]*schemas.Series{}, Requests: c.requests(requests)}
 	for _, r := range schemas.PodResources() {
 		u := c.usage(r)
 		if len(u.count) == 0 {
 			continue
 		}
+		first := int64(c.buckets[0].first)
 		s := &schemas.Series{
-			Component: c.id, Resource: r, Start: minuteTime(c.first * step), Step: time.Duration(step) * time.Minute,
-			Mean: make([]float64, end-c.first), Max: make([]float64, end-c.first),
+			Component: c.id, Resource: r, Start: minuteTime(first * step), Step: time.Duration(step) * time.Minute,
+			Mean: make([]float64, end-first), Max: make([]float64, end-first),
 		}
 		for i := range s.Mean {
 			s.Mean[i], s.Max[i] = math.NaN(), math.NaN()
+		}
+		for bucket, i := range c.buckets.between(first, end) {
 			if i < len(u.count) && u.count[i] > 0 {
-				s.Mean[i], s.Max[i] = u.mean[i], u.highest(i)
+				s.Mean[bucket-first], s.Max[bucket-first] = u.mean[i], u.highest(i)
 			}
 		}
 		h.Series[r] = s
@@ -503,6 +515,12 @@ func (c *component) history(step, end int64, requests schemas.Requests) schemas.
 		n := int32(v)
 		h.Replicas = &n
 	}
+	return h
+}
+
+// requests returns the newest requests of a pod or, without any, the given ones.
+func (c *component) requests(requests schemas.Requests) schemas.Requests {
+	out := schemas.Requests{}
 	// A request of 0 counts as none, because no usage can be a share of it.
 	for r, levels := range map[schemas.Resource]levels{schemas.CPU: c.cpuRequest, schemas.Memory: c.memoryRequest} {
 		v := levels.newest()
@@ -510,10 +528,10 @@ func (c *component) history(step, end int64, requests schemas.Requests) schemas.
 			v = requests[r]
 		}
 		if v > 0 {
-			h.Requests[r] = v
+			out[r] = v
 		}
 	}
-	return h
+	return out
 }
 
 func (c *component) usage(r schemas.Resource) *usage {

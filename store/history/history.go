@@ -6,8 +6,8 @@
 //	2024-03-09T00:00:00Z,shop,cart,0.83,268435456,3,0.5,134217728
 //
 // Only the time and one of cpu and memory are required. cpu is in cores and memory in bytes,
-// both summed over the component's pods. Requests are those of one pod. An empty field means
-// unknown, but the usage of a component with 0 replicas is then 0.
+// both summed over the component's pods. Requests, and the optional cpu_limit, are those of one
+// pod. An empty field means unknown, but the usage of a component with 0 replicas is then 0.
 //
 // # Other forms
 //
@@ -16,8 +16,8 @@
 // such as 250m, 128Mi or 1.5 GiB, and headers, too, such as "CPU (millicores)". Times may have
 // any form that shows one instant, and seconds are cut off.
 //
-// Rows with a column pod, and perhaps container, are added up. The workload is then known by
-// the name of its pods. There are four more types of files:
+// Rows with a column pod, and perhaps container, are added up round by round. The workload is
+// then known by the name of its pods. There are four more types of files:
 //
 //   - a table with a time and a column for each component, as Grafana exports a panel
 //   - the JSON with which Prometheus answers query_range, also as promtool prints it, and
@@ -37,9 +37,10 @@
 // gaps, even if other components have rows. If rows are a minute apart, samples also have the
 // reading of each minute.
 //
-// [Read] returns a [File], which has the series and is also a source for the collector. If any
-// row breaks a rule, Read returns no data. The error names the file, the line or row, the
-// column, the rule and the value.
+// [Read] returns a [File], which has the series and is also a source for the collector. A series
+// that is no usage of a workload is left out, and [File.Notes] say so. If a time or a number
+// breaks a rule, Read returns no data. The error names the file, the line or row, the column,
+// the rule and the value.
 package history
 
 import (
@@ -63,6 +64,9 @@ type Options struct {
 	Zone *time.Location
 	// Requests is what one pod requests, where the file does not say it.
 	Requests schemas.Requests
+	// Labels select the rows with these values in their columns or labels, such as those of one
+	// cluster.
+	Labels map[string]string
 }
 
 // File is the content of a history file.
@@ -72,6 +76,9 @@ type File struct {
 	Step time.Duration // the length of the buckets
 	// From is the start of the oldest bucket and To the end of the newest.
 	From, To time.Time
+	// Notes say how the file was understood, and what was left out. Warnings say what is
+	// implausible. Both are sentences for people.
+	Notes, Warnings []string
 
 	components []*component // sorted
 	requests   schemas.Requests
@@ -89,15 +96,31 @@ func (f *File) Histories() []schemas.History {
 	return out
 }
 
+// Summary is what a file says about a component, without its series.
+type Summary struct {
+	Component schemas.ComponentID
+	// Requests and CPULimit are the newest ones of a pod. A limit of 0 means none.
+	Requests schemas.Requests
+	CPULimit float64
+	// Known is the length of all buckets with a row.
+	Known time.Duration
+}
+
+// Summaries returns the components, sorted.
+func (f *File) Summaries() []Summary {
+	out := make([]Summary, len(f.components))
+	for i, c := range f.components {
+		last := c.buckets[len(c.buckets)-1]
+		out[i] = Summary{c.id, c.requests(f.requests), orZero(c.cpuLimit.newest()), time.Duration(last.at+last.end-last.first) * f.Step}
+	}
+	return out
+}
+
 // Release frees the memory of the series. The other fields stay.
 func (f *File) Release() { f.components = nil }
 
-// maxSpan is the longest time that a file may cover. In a longer file a year is
-// probably wrong, and the memory for its buckets would have no limit.
-const maxSpan = 800 * 24 * time.Hour
-
-// Read reads a whole file. The memory depends on the result: at most two float64
-// and a byte for each bucket, component and resource. If the file breaks a rule,
+// Read reads a whole file. The memory depends on the number of readings, and not on the
+// gaps between them. If the file breaks a rule,
 // the error has [schemas.CodeInvalidData]. If it cannot be opened, the error has
 // [schemas.CodeInvalidConfig].
 func Read(ctx context.Context, path string, opts Options) (*File, error) {
@@ -134,14 +157,21 @@ func parse(ctx context.Context, name string, in input, opts Options) (*File, err
 		return nil, err
 	}
 	f := newFile(name, in, opts.Zone)
+	f.labels = opts.Labels
+	period := int64(0)
 	for step := int64(opts.Step / time.Minute); ; {
 		var g *gatherer
 		begin := func() func(*row) error {
-			g = newGatherer(name, step)
+			g = newGatherer(f, step, period)
 			return g.add
 		}
 		if err := f.each(ctx, begin); err != nil {
 			return nil, err
+		}
+		if period == 0 {
+			if period = g.pace.staggered(); period > 0 {
+				continue
+			}
 		}
 		needed, err := g.step()
 		switch {
@@ -154,6 +184,7 @@ func parse(ctx context.Context, name string, in input, opts Options) (*File, err
 		if again, err := f.clock.undecided(time.Duration(g.end-g.first) * time.Second); err != nil {
 			return nil, f.errorf("%w", err)
 		} else if again {
+			f.sorted = nil
 			continue
 		}
 		return g.file(opts.Requests), nil

@@ -360,6 +360,9 @@ func FuzzParse(f *testing.F) {
 		_, data, _ := strings.Cut(string(entry.Data), "\n")
 		f.Add([]byte(data))
 	}
+	for _, tt := range podCases {
+		f.Add([]byte(tt.data))
+	}
 	shapes, err := filepath.Glob("testdata/shapes/*")
 	if err != nil {
 		f.Fatal(err)

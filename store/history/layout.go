@@ -1,7 +1,6 @@
 package history
 
 import (
-	"bytes"
 	"path"
 	"regexp"
 	"strings"
@@ -22,13 +21,15 @@ const (
 	replicasColumn
 	cpuRequestColumn
 	memoryRequestColumn
+	cpuLimitColumn
 	valueColumn // CPU or memory: the size of the values says which
+	tagColumn   // see [tag]
 	columnCount
 	ignored = -1
 )
 
 var columnNames = [columnCount]string{
-	"time", "namespace", "service", "component", "pod", "container", "cpu", "memory", "replicas", "cpu_request", "memory_request", "value",
+	"time", "namespace", "service", "component", "pod", "container", "cpu", "memory", "replicas", "cpu_request", "memory_request", "cpu_limit", "value", "label",
 }
 
 // column is a column of a file.
@@ -43,6 +44,10 @@ type column struct {
 // names say what a row is about. A name that the file does not have is nil.
 type names struct {
 	namespace, service, component, pod, container []byte
+	// processor is one of those that a container runs on, if each has a series.
+	processor []byte
+	naming    naming
+	tags      []tag
 }
 
 // spellings are the headers of columns other than CPU and memory, and the labels of series, as
@@ -54,7 +59,9 @@ var spellings = map[string]int{
 	"component": componentColumn, "workload": componentColumn, "deployment": componentColumn, "statefulset": componentColumn, "series": componentColumn,
 	"servicecomponent": componentColumn, "component name": componentColumn, "workload name": componentColumn, "owner name": componentColumn,
 	"pod": podColumn, "pod name": podColumn, "name": podColumn, "exported pod": podColumn,
-	"container": containerColumn, "container name": containerColumn,
+	"container": containerColumn, "container name": containerColumn, "exported container": containerColumn,
+	"k8s namespace name": namespaceColumn, "kubernetes namespace": namespaceColumn, "kube namespace": namespaceColumn, "namespace name": namespaceColumn,
+	"k8s pod name": podColumn, "kubernetes pod name": podColumn, "k8s container name": containerColumn,
 	"replicas": replicasColumn, "pods": replicasColumn, "replica count": replicasColumn, "pod count": replicasColumn,
 	"value": valueColumn,
 }
@@ -88,10 +95,10 @@ func columnOf(header string) column {
 }
 
 // resource returns the column that words such as "cpu request millicores" name, and the unit.
-// Words that it does not know may mean anything, such as a limit or a rate.
+// Words that it does not know may mean anything, such as a rate.
 func resource(words []string) (kind int, scale float64, ok bool) {
 	kind, scale = ignored, 1
-	request := false
+	request, limit := false, false
 	for _, w := range words {
 		switch w {
 		case "cpu", "cores", "core":
@@ -100,6 +107,8 @@ func resource(words []string) (kind int, scale float64, ok bool) {
 			kind = memoryColumn
 		case "request", "requests", "requested":
 			request = true
+		case "limit", "limits":
+			limit = true
 		case "usage", "used", "container", "working", "set", "total", "sum", "avg", "average", "mean", "bytes", "byte", "b":
 		case "m", "millicores", "millicore", "mcores", "millicpu", "mcpu":
 			scale = 1e-3
@@ -110,6 +119,9 @@ func resource(words []string) (kind int, scale float64, ok bool) {
 			return ignored, 0, false
 		}
 	}
+	if limit {
+		return cpuLimitColumn, scale, kind == cpuColumn && !request
+	}
 	if request && kind == cpuColumn {
 		kind = cpuRequestColumn
 	} else if request && kind == memoryColumn {
@@ -119,8 +131,12 @@ func resource(words []string) (kind int, scale float64, ok bool) {
 }
 
 // layout returns the columns of a file with a header. A file whose header has a time and no
-// column for CPU, memory or names has one series in each other column.
-func (f *file) layout(header []string) ([]column, error) {
+// column for CPU, memory or names has one series in each other column. Numeric says which columns
+// have numbers.
+func (f *file) layout(header []string, numeric []bool) ([]column, error) {
+	if !f.any && isPanel(header, numeric) {
+		return f.panel(header), nil
+	}
 	columns := make([]column, len(header))
 	var seen [columnCount]string
 	percent := ""
@@ -129,15 +145,18 @@ func (f *file) layout(header []string) ([]column, error) {
 		if strings.Contains(h, "%") || strings.Contains(strings.ToLower(h), "percent") {
 			percent = h
 		}
+		if strings.EqualFold(h, "name") && strings.EqualFold(seen[podColumn], "pod") {
+			c.kind = containerColumn // as "kubectl top pods --containers" calls it
+		}
 		if k := c.kind; k != ignored {
 			switch {
 			case seen[k] == "":
 				seen[k] = h
-			case f.any:
+			case f.any || k == cpuLimitColumn:
 				c.kind = ignored
 			case k == podColumn || k == componentColumn || k == serviceColumn || k == namespaceColumn || k == containerColumn:
-				// Of several names, the one that is spelled as we spell it counts.
-				if h == columnNames[k] {
+				if rank(h, k) > rank(seen[k], k) {
+					seen[k] = h
 					for j := range columns[:i] {
 						if columns[j].kind == k {
 							columns[j].kind = ignored
@@ -167,11 +186,12 @@ func (f *file) layout(header []string) ([]column, error) {
 	case !has(timeColumn):
 		return nil, f.errorf("column time must be there, but the header has %s", headers(header))
 	case has(cpuColumn, memoryColumn, valueColumn):
-		if has(cpuColumn, memoryColumn) {
-			for i := range columns {
-				if columns[i].kind == valueColumn {
-					columns[i].kind = ignored
-				}
+		for i, c := range columns {
+			switch {
+			case c.kind == valueColumn && has(cpuColumn, memoryColumn):
+				columns[i].kind = ignored
+			case columnOf(c.header).kind == ignored && f.isTag(c.header, has(podColumn)):
+				columns[i].kind = tagColumn
 			}
 		}
 		return columns, nil
@@ -180,12 +200,21 @@ func (f *file) layout(header []string) ([]column, error) {
 	case len(header) < 2 || has(namespaceColumn, serviceColumn, componentColumn, podColumn, containerColumn, cpuRequestColumn, memoryRequestColumn, replicasColumn):
 		return nil, f.errorf("column cpu or memory must be there, but the header has %s", headers(header))
 	}
-	for i, c := range columns {
-		if c.kind == ignored && strings.TrimSpace(c.header) != "" && c.header != pandasIndex {
-			columns[i] = seriesOf(c.header)
-		}
+	return f.panel(header), nil
+}
+
+// rank orders several headers or labels for one kind of name. The highest counts. Prometheus
+// writes exported_ before the labels of a series if it has its own for what it scrapes.
+func rank(header string, kind int) int {
+	switch strings.ToLower(header) {
+	case "exported_" + columnNames[kind]:
+		return 2
+	case columnNames[kind]:
+		return 1
+	case "name":
+		return -1
 	}
-	return columns, nil
+	return 0
 }
 
 // pandasIndex is a column that pandas adds by default.
@@ -194,57 +223,6 @@ const pandasIndex = "__index_level_0__"
 // headers formats a header for an error.
 func headers(header []string) string {
 	return quote([]byte(strings.Join(header, ",")))
-}
-
-var labelPair = regexp.MustCompile(`([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"`)
-
-// seriesOf returns the column of one series. Its header is a name, such as "shop/cart" or
-// "cart cpu", or the labels of a series of Prometheus.
-func seriesOf(header string) column {
-	c := column{header: header, kind: valueColumn, scale: 1, series: &names{}}
-	if before, _, ok := strings.Cut(header, "{"); ok && strings.HasSuffix(header, "}") {
-		labels := map[string]string{}
-		for _, m := range labelPair.FindAllStringSubmatch(header, -1) {
-			labels[m[1]] = m[2]
-		}
-		if kind, scale, ok := resource(spelled(before)); ok {
-			c.kind, c.scale = kind, scale
-		}
-		*c.series = namesOf(labels)
-		return c
-	}
-	name := strings.TrimSpace(header)
-	if i := strings.LastIndexAny(name, " \t"); i > 0 {
-		if kind, scale, ok := resource(spelled(name[i:])); ok {
-			c.kind, c.scale, name = kind, scale, strings.TrimSpace(name[:i])
-		}
-	}
-	parts := strings.Split(name, "/")
-	n := len(parts)
-	c.series.component = []byte(parts[n-1])
-	if n > 1 {
-		c.series.service = []byte(parts[n-2])
-	}
-	if n == 3 {
-		c.series.namespace = []byte(parts[0])
-	}
-	return c
-}
-
-// namesOf returns the names in the labels of a series.
-func namesOf(labels map[string]string) names {
-	var n names
-	for label, value := range labels {
-		kind, ok := spellings[strings.Join(spelled(label), " ")]
-		if !ok || value == "" {
-			continue
-		}
-		name := n.of(kind)
-		if name != nil && (*name == nil || label == columnNames[kind]) {
-			*name = []byte(value)
-		}
-	}
-	return n
 }
 
 // of returns the place of a name.
@@ -262,45 +240,6 @@ func (n *names) of(kind int) *[]byte {
 		return &n.container
 	}
 	return nil
-}
-
-// complete adds the names that a file does not have. A pod has the name of its workload, a
-// component alone is a service of its own, as on a cluster without labels, and a file without
-// any name has one component, which is called as the file.
-func (f *file) complete(n *names) {
-	switch {
-	case n.component != nil:
-	case n.pod != nil:
-		w, ok := f.workloads[string(n.pod)]
-		if !ok {
-			w = bytes.Clone(workload(n.pod))
-			f.workloads[string(n.pod)] = w
-		}
-		n.component = w
-	case n.service != nil:
-		n.component = n.service
-	default:
-		n.component = f.itself
-	}
-	if n.service == nil {
-		n.service = n.component
-	}
-}
-
-// The suffixes that Kubernetes gives to pods, of letters and digits that make no words.
-var (
-	ofReplicaSet = regexp.MustCompile(`^(.+)-[bcdfghjklmnpqrstvwxz2456789]{6,10}-[bcdfghjklmnpqrstvwxz2456789]{5}$`)
-	ofOthers     = regexp.MustCompile(`^(.+)-(?:\d{1,4}|[bcdfghjklmnpqrstvwxz2456789]{5})$`) // StatefulSet, DaemonSet
-)
-
-// workload returns the name of the workload of a pod.
-func workload(pod []byte) []byte {
-	for _, of := range []*regexp.Regexp{ofReplicaSet, ofOthers} {
-		if m := of.FindSubmatch(pod); m != nil {
-			return m[1]
-		}
-	}
-	return pod
 }
 
 var notInNames = regexp.MustCompile(`[^A-Za-z0-9]+`)

@@ -158,6 +158,7 @@ var limits = [columnCount]float64{
 	replicasColumn:      schemas.MaxReplicas,
 	cpuRequestColumn:    schemas.MaxCPU,
 	memoryRequestColumn: schemas.MaxMemory,
+	cpuLimitColumn:      schemas.MaxCPU,
 	valueColumn:         schemas.MaxMemory,
 }
 

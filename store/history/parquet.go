@@ -15,21 +15,23 @@ func (f *file) scanParquet(ctx context.Context, yield func(*row) error) error {
 		return err
 	}
 	header := make([]string, len(foreign.Columns()))
+	numeric := make([]bool, len(header))
 	for i, c := range foreign.Columns() {
-		header[i] = c.Name
+		header[i], numeric[i] = c.Name, c.Kind == columnar.Real
 	}
-	columns, err := f.layout(header)
+	columns, err := f.layout(header, numeric)
 	if err != nil {
 		return err
 	}
+	f.account.describe(columns)
 	t := &table{}
 	var read []int   // places in the file
 	var zoned []bool // timestamps have a time zone
 	for i, c := range columns {
-		if c.kind == ignored {
+		got := foreign.Columns()[i]
+		if c.kind == ignored || c.kind == tagColumn && got.Kind != columnar.Text && !(numeric[i] && f.isTag(c.header, false)) {
 			continue
 		}
-		got := foreign.Columns()[i]
 		if want := wanted(c.kind, got.Kind); want != "" {
 			return f.errorf("column %s must be %s, but is %s", columnNames[c.kind], want, kindNames[got.Kind])
 		}
@@ -94,6 +96,8 @@ func (f *file) take(r *row, c *column, v *columnar.ForeignVector, i int, zoned b
 			text = []byte{} // not absent, but empty
 		}
 		return f.set(r, c, text)
+	case c.kind == tagColumn:
+		return f.set(r, c, fmt.Append(nil, v.Reals[i]))
 	case c.kind == timeColumn:
 		r.instant, err = f.clock.number(v.Reals[i], fmt.Append(nil, v.Reals[i]))
 		return err

@@ -87,7 +87,6 @@ func TestParquetFilesThatBreakARule(t *testing.T) {
 		{"negative", "f.csv: row 2, column replicas: must not be negative, but is -1"},
 		{"null_time", "f.csv: row 1, column time: must be there, but is null"},
 		{"repeated", "f.csv: row 3, column time: rows of shop/cart must not repeat a time with other values, but 2024-03-09T00:00:07Z comes twice: if they are of pods, add a column pod"},
-		{"null_name", "f.csv: row 2: component must not be empty"},
 		{"nested", `f.csv: column "cpu.list.element" must be flat, but is nested`},
 		{"duckdb_v2", "f.csv: column cpu: parquet: unsupported data encoding BYTE_STREAM_SPLIT"},
 	} {

@@ -21,33 +21,32 @@ type row struct {
 
 // quantities are the numbers of a row. NaN is unknown.
 type quantities struct {
-	cpu, memory, replicas, cpuRequest, memoryRequest, value float64
+	cpu, memory, replicas, cpuRequest, memoryRequest, cpuLimit, value float64
 }
 
-var unknown = quantities{math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN()}
+var unknown = quantities{math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN()}
 
-func (q *quantities) set(column int, v float64) {
-	switch column {
-	case cpuColumn:
-		q.cpu = v
-	case memoryColumn:
-		q.memory = v
-	case replicasColumn:
-		q.replicas = v
-	case cpuRequestColumn:
-		q.cpuRequest = v
-	case memoryRequestColumn:
-		q.memoryRequest = v
-	case valueColumn:
-		q.value = v
+// fields returns the quantities in the order of their columns.
+func (q *quantities) fields() [7]*float64 {
+	return [...]*float64{&q.cpu, &q.memory, &q.replicas, &q.cpuRequest, &q.memoryRequest, &q.cpuLimit, &q.value}
+}
+
+// in returns the quantity of a column.
+func (q *quantities) in(column int) *float64 { return q.fields()[column-cpuColumn] }
+
+// merge adds what another row knows, and reports whether both agree. If not, the higher value
+// counts.
+func (q *quantities) merge(o *quantities) (agree bool) {
+	agree = true
+	from := o.fields()
+	for i, v := range q.fields() {
+		if other := *from[i]; math.IsNaN(*v) {
+			*v = other
+		} else if !math.IsNaN(other) && other != *v {
+			*v, agree = max(*v, other), false
+		}
 	}
-}
-
-// equal reports whether two rows have the same numbers.
-func (q *quantities) equal(o *quantities) bool {
-	same := func(a, b float64) bool { return a == b || math.IsNaN(a) && math.IsNaN(b) }
-	return same(q.cpu, o.cpu) && same(q.memory, o.memory) && same(q.replicas, o.replicas) &&
-		same(q.cpuRequest, o.cpuRequest) && same(q.memoryRequest, o.memoryRequest) && same(q.value, o.value)
+	return agree
 }
 
 // set sets one field from text.
@@ -62,7 +61,14 @@ func (f *file) set(r *row, c *column, field []byte) (err error) {
 		}
 		return nil
 	}
+	if c.kind == tagColumn {
+		r.tags = append(r.tags, tag{c.header, bytes.TrimSpace(field)})
+		return nil
+	}
 	v, err := number(field, f.comma)
+	if err != nil && c.kind == cpuLimitColumn && !bytes.ContainsAny(field, "0123456789") { // such as <none>
+		v, err = math.NaN(), nil
+	}
 	if err != nil {
 		return err
 	}
@@ -73,10 +79,13 @@ func (f *file) setNumber(r *row, c *column, v float64) error {
 	if c.scale != 1 {
 		v = scaled(v, c.scale)
 	}
+	if c.kind == cpuLimitColumn && v <= 0 { // there is none
+		v = math.NaN()
+	}
 	if err := check(c.kind, v, f.any); err != nil {
 		return err
 	}
-	r.quantities.set(c.kind, v)
+	*r.in(c.kind) = v
 	return nil
 }
 

@@ -40,11 +40,14 @@ func ReadSeries(ctx context.Context, path string, step time.Duration) ([]Series,
 	var g grids
 	begin := func() func(*row) error {
 		g = grids{minutes: int64(step / time.Minute), series: map[string]*grid{}}
-		return g.add
+		return g.measure
 	}
 	err = f.each(ctx, begin)
 	if errors.Is(err, errUsage) {
 		return usageSeries(ctx, name, in, step)
+	}
+	if err == nil {
+		err = f.pass(ctx, g.add)
 	}
 	if err != nil {
 		return nil, err
@@ -101,40 +104,53 @@ func usageSeries(ctx context.Context, name string, in input, step time.Duration)
 // grids has the series of a file during the reading.
 type grids struct {
 	minutes int64 // of a step
+	steps   int64 // of all series
 	series  map[string]*grid
 }
 
 // grid has the sums and counts of one series, by step.
 type grid struct {
 	first int64 // step of index 0, since 1970
+	last  int64
 	sum   []float64
 	count []int32
 }
 
-// add adds a row.
-func (g *grids) add(r *row) error {
+// measure extends the series of a row to its time, and checks the limits.
+func (g *grids) measure(r *row) error {
 	if len(r.component) == 0 {
 		return r.errorf("series", "must not be empty")
 	}
 	at := r.second / 60 / g.minutes
 	s := g.series[string(r.component)]
 	if s == nil {
-		s = &grid{first: at}
+		if len(g.series) == maxComponents {
+			return r.errorf("series", "the file must have at most %d series, but %s is one more", maxComponents, quote(r.component))
+		}
+		s = &grid{first: at, last: at}
 		g.series[string(r.component)] = s
 	}
-	i := at - s.first
+	g.steps += max(0, s.first-at, at-s.last)
+	s.first, s.last = min(s.first, at), max(s.last, at)
 	switch {
-	case i < 0 || i+1 < int64(len(s.sum)):
-		return errUnordered
-	case i >= maxSteps:
+	case s.last-s.first >= maxSteps:
 		return r.errorf("time", "must be within %d steps of the first of its series, but is %s", maxSteps, r.time())
+	case g.steps*g.minutes > maxMinutes:
+		return r.errorf("time", "all series together must cover at most %d minutes, but cover %d up to here", maxMinutes, g.steps*g.minutes)
 	}
-	for int64(len(s.sum)) <= i {
-		s.sum, s.count = append(s.sum, 0), append(s.count, 0)
+	return nil
+}
+
+// add adds a row that was measured.
+func (g *grids) add(r *row) error {
+	s, at := g.series[string(r.component)], r.second/60/g.minutes
+	if s == nil || at < s.first || at > s.last || math.IsNaN(r.value) {
+		return nil
 	}
-	if !math.IsNaN(r.value) {
-		s.sum[i] += r.value
-		s.count[i]++
+	if s.sum == nil {
+		s.sum, s.count = make([]float64, s.last-s.first+1), make([]int32, s.last-s.first+1)
 	}
+	s.sum[at-s.first] += r.value
+	s.count[at-s.first]++
 	return nil
 }

@@ -17,18 +17,18 @@ func (f *File) Samples(ctx context.Context, from, to time.Time, step time.Durati
 	}
 	minutes := int64(step / time.Minute)
 	first, end := from.Unix()/60/minutes, to.Unix()/60/minutes
+	var s schemas.Sample
+	cpu, memory := f.requests[schemas.CPU], f.requests[schemas.Memory]
 	for _, c := range f.components {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		n := int64(max(len(c.cpu.count), len(c.memory.count)))
 		// These are copies, because the passes below shorten them.
-		replicas, cpuRequest, memoryRequest := c.replicas, c.cpuRequest, c.memoryRequest
-		n = max(n, replicas.end()-c.first, cpuRequest.end()-c.first, memoryRequest.end()-c.first)
-		for b := max(first, c.first); b < min(end, c.first+n); b++ {
-			s := schemas.Sample{
-				Component: c.id, Start: minuteTime(b * minutes), CPU: c.cpu.at(b - c.first), Memory: c.memory.at(b - c.first),
-				CPURequest: cpuRequest.at(b), MemoryRequest: memoryRequest.at(b),
+		replicas, cpuRequest, memoryRequest, cpuLimit := c.replicas, c.cpuRequest, c.memoryRequest, c.cpuLimit
+		for b, i := range c.buckets.between(first, end) {
+			s = schemas.Sample{
+				Component: c.id, Start: minuteTime(b * minutes), CPU: c.cpu.at(i), Memory: c.memory.at(i),
+				CPURequest: cpuRequest.at(b), MemoryRequest: memoryRequest.at(b), CPULimit: cpuLimit.at(b),
 			}
 			if v := replicas.at(b); v != nil {
 				n := int32(*v)
@@ -37,14 +37,14 @@ func (f *File) Samples(ctx context.Context, from, to time.Time, step time.Durati
 			if s.CPU == nil && s.Memory == nil && s.Replicas == nil && s.CPURequest == nil && s.MemoryRequest == nil {
 				continue
 			}
-			if v := f.requests[schemas.CPU]; v > 0 && c.cpuRequest == nil {
-				s.CPURequest = &v
+			if cpu > 0 && c.cpuRequest == nil {
+				s.CPURequest = &cpu
 			}
-			if v := f.requests[schemas.Memory]; v > 0 && c.memoryRequest == nil {
-				s.MemoryRequest = &v
+			if memory > 0 && c.memoryRequest == nil {
+				s.MemoryRequest = &memory
 			}
-			for r, u := range map[schemas.Resource]*usage{schemas.CPU: &c.cpu, schemas.Memory: &c.memory} {
-				if readings := u.minutes.readings(b*minutes, minutes); readings != nil {
+			for _, r := range schemas.PodResources() {
+				if readings := c.usage(r).minutes.readings(b*minutes, minutes); readings != nil {
 					if s.Minutes == nil {
 						s.Minutes = map[schemas.Resource]schemas.Readings{}
 					}
@@ -60,9 +60,9 @@ func (f *File) Samples(ctx context.Context, from, to time.Time, step time.Durati
 }
 
 // at returns the usage in bucket i, or nil if there was no reading.
-func (u *usage) at(i int64) *schemas.Usage {
-	if i >= int64(len(u.count)) || u.count[i] == 0 {
+func (u *usage) at(i int) *schemas.Usage {
+	if i >= len(u.count) || u.count[i] == 0 {
 		return nil
 	}
-	return &schemas.Usage{Mean: u.mean[i], Max: u.highest(int(i)), Count: int32(u.count[i])}
+	return &schemas.Usage{Mean: u.mean[i], Max: u.highest(i), Count: int32(u.count[i])}
 }

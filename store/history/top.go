@@ -3,6 +3,7 @@ package history
 import (
 	"bytes"
 	"context"
+	"errors"
 	"math"
 	"regexp"
 	"strings"
@@ -18,6 +19,7 @@ func isTop(head []byte) bool { return topLine.Match(head[:min(len(head), 1<<13)]
 // its own above each output, as "date" prints it, or at the beginning of each line.
 func (f *file) scanTop(ctx context.Context, lines *lineReader, yield func(*row) error) error {
 	r := &row{file: f.name, where: "line", quantities: unknown}
+	f.account.form = `a log of "kubectl top pods"`
 	known := false
 	var header []int // the kinds of the names
 	cpu, memory := column{kind: cpuColumn, scale: 1}, column{kind: memoryColumn, scale: 1}
@@ -41,13 +43,20 @@ func (f *file) scanTop(ctx context.Context, lines *lineReader, yield func(*row) 
 			header = topHeader(string(line[:at]))
 			continue
 		}
-		if at, err := f.clock.parse(bytes.TrimSpace(line)); err == nil {
-			r.instant, known = at, true
-			continue
-		}
 		usage := len(words) - 2
+		if !bytes.HasSuffix(words[len(words)-1], []byte("i")) { // as Mi, and no time
+			at, err := f.clock.parse(bytes.TrimSpace(line))
+			if errors.Is(err, errDayFirst) {
+				return err
+			}
+			if err == nil {
+				r.instant, known = at, true
+				continue
+			}
+		}
 		if usage < 1 || f.set(r, &cpu, words[usage]) != nil || f.set(r, &memory, words[usage+1]) != nil {
-			if failed(words[0]) {
+			if known || failed(words[0]) { // kubectl has many messages, and a log may end within a line
+				f.account.skip("neither a time nor a pod", string(line))
 				continue
 			}
 			if usage >= 1 {
@@ -58,7 +67,7 @@ func (f *file) scanTop(ctx context.Context, lines *lineReader, yield func(*row) 
 		}
 		names := words[:usage]
 		// The time is the beginning of the line, up to two words.
-		for k := min(2, len(names)-1); k > 0; k-- {
+		for k := min(2, len(names)-1); k > 0 && digits(names[0][:1]); k-- {
 			if at, err := f.clock.parse(bytes.Join(names[:k], []byte(" "))); err == nil {
 				r.instant, known, names = at, true, names[k:]
 				break
@@ -104,7 +113,7 @@ func guess(names [][]byte) []int {
 	switch {
 	case len(names) == 1:
 		return []int{podColumn}
-	case len(names) == 2 && ofReplicaSet.Match(names[0]):
+	case len(names) == 2 && isPod(names[0]):
 		return []int{podColumn, containerColumn}
 	case len(names) == 2:
 		return []int{namespaceColumn, podColumn}

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"strings"
+
 	"github.com/spf13/pflag"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -12,6 +14,17 @@ func registerFile(flags *pflag.FlagSet, o *history.Options) {
 	flags.Func("file-timezone", "`ZONE` of times without a time zone in the file, such as UTC or Europe/Madrid", func(text string) (err error) {
 		o.Zone, err = history.ParseZone(text)
 		return err
+	})
+	flags.Func("file-label", "`LABEL=VALUE` of the rows to read, if the file has several clusters; may be given several times", func(text string) error {
+		name, value, _ := strings.Cut(text, "=")
+		if name == "" || value == "" {
+			return schemas.Errorf(schemas.CodeInvalidConfig, "must be a label or column and its value, such as cluster=eu-1, but is %q", text)
+		}
+		if o.Labels == nil {
+			o.Labels = map[string]string{}
+		}
+		o.Labels[name] = value
+		return nil
 	})
 	for _, f := range []struct {
 		name, usage string
