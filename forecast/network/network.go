@@ -24,8 +24,8 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// FeatureSet names the meaning of the inputs and outputs. Weights of another feature set
-// cannot be used.
+// FeatureSet names the meaning of the inputs and outputs. [Decode] converts the weights of
+// the feature sets that were released before.
 const FeatureSet = "bank-gate-3"
 
 // NumOutputs is the length of an output. It holds, for each candidate, an addition to the
@@ -214,9 +214,11 @@ func multiply(x, matrix, out []float32) {
 }
 
 // Validate returns an error if the weights have another shape or are not finite.
-func (w *Weights) Validate() error {
+func (w *Weights) Validate() error { return w.validate(NumFeatures, NumOutputs) }
+
+func (w *Weights) validate(features, outputs int) error {
 	units := w.Hidden.Cols
-	for i, shape := range [][2]int{{NumFeatures, NumOutputs}, {1, NumOutputs}, {NumFeatures, units}, {1, units}, {units, NumOutputs}} {
+	for i, shape := range [][2]int{{features, outputs}, {1, outputs}, {features, units}, {1, units}, {units, outputs}} {
 		if err := w.Parts()[i].Validate(shape[0], shape[1]); err != nil {
 			return err
 		}
@@ -281,6 +283,9 @@ func Decode(data []byte) (*Weights, error) {
 	w := &Weights{}
 	var err error
 	if w.Levels, err = DecodeParts(data, FeatureSet, w.Parts()); err != nil {
+		if earlier, ok := decodeEarlier(data); ok {
+			return earlier, nil
+		}
 		return nil, err
 	}
 	return w, w.Validate()

@@ -130,10 +130,13 @@ func Roll(ctx context.Context, store *artifact.Store, version string, r Rollback
 	if r.From != 0 && r.From != current.Number {
 		return Rolled{}, schemas.Errorf(schemas.CodeConflict, "record %d of the models must be the newest, but %d is: look at it and ask again", r.From, current.Number)
 	}
-	if _, err := Read(ctx, store, r.To.Head); err != nil {
-		return Rolled{}, fmt.Errorf("read the models of run %s: %w", r.To.Run, err)
-	}
 	now := RecordOf(current)
+	// A hold can always be lifted, so that the next training replaces models that nobody can read.
+	if lifts := now.Hold && !r.Hold && now.Run == r.To.Run; !lifts {
+		if _, err := Read(ctx, store, r.To.Head); err != nil {
+			return Rolled{}, fmt.Errorf("read the models of run %s: %w", r.To.Run, err)
+		}
+	}
 	if now.Run == r.To.Run && now.Hold == r.Hold {
 		return Rolled{Before: now, After: now}, nil
 	}

@@ -200,6 +200,18 @@ func TestAModelThatIsDamagedIsNotRolledBackTo(t *testing.T) {
 	s.wantNight(3)
 }
 
+func TestAHoldOfDamagedModelsCanBeLifted(t *testing.T) {
+	s := newStory(t, 1)
+	held, _ := s.roll("train-1", true)
+	if err := s.bucket.Delete(t.Context(), held.Head.Manifest.Files[0].Key); err != nil {
+		t.Fatal(err)
+	}
+	s.roll(models.Current, false)
+	s.train(2)
+	s.accept(2)
+	s.wantNight(2)
+}
+
 func TestDamagedModelsArePassedOverForThoseBefore(t *testing.T) {
 	s := newStory(t, 2)
 	if err := s.bucket.Delete(t.Context(), schemas.ManifestKey("train-2", models.StepName, "00001")); err != nil {
