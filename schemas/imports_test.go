@@ -87,6 +87,10 @@ var ours = map[string][]string{
 	// What was forecast against what came, read from the store.
 	"controller/accuracy": {"schemas", "schemas/columnar", "store/..."},
 	"controller/cluster":  {"schemas", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/..."},
+	// The import paths of the first release, which forward.
+	"controller/framework": {"autoscaler/framework/..."},
+	"controller/plugins":   {"schemas", "autoscaler/framework/...", "autoscaler/plugins/..."},
+	"controller/replicas":  {"autoscaler/replicas"},
 	// The loop's view of a cluster.
 	"controller/cluster/clusterstate": {"schemas", "schemas/v1alpha1", "controller", "controller/cluster/..."},
 	// The inference step on a cluster.

@@ -35,9 +35,11 @@ func NewRegistry(models *learned.Library, season int) runtime.Registry {
 		// Score.
 		BacktestName: without(Backtest{}),
 		// Permit.
-		CooldownName: newCooldown,
-		BudgetName:   newBudget,
-		CapacityName: without(Capacity{}),
+		CooldownName:   newCooldown,
+		BudgetName:     newBudget,
+		CapacityName:   without(Capacity{}),
+		NoConflictName: without(NoConflict{}),
+		MaxStepName:    newMaxStep,
 	}
 }
 
