@@ -2,8 +2,8 @@ package web
 
 // The files of the chart library.
 const (
-	chartScript = "page/vendor/uplot/uPlot.iife.min.js"
-	chartStyle  = "page/vendor/uplot/uPlot.min.css"
+	chartScript = "page/third-party/uplot/uPlot.iife.min.js"
+	chartStyle  = "page/third-party/uplot/uPlot.min.css"
 )
 
 // Chart returns the library that draws the page's charts, for pages that stand alone: a script

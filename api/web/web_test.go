@@ -123,7 +123,7 @@ func TestNothingElseIsServed(t *testing.T) {
 		{"another version's file", "GET", "/self-scaling/assets/0000000000000000/app.js", http.StatusNotFound, "", ""},
 		{"a way out of the folder", "GET", "/self-scaling/" + folder + "/../../web.go", http.StatusNotFound, "", ""},
 		{"writing", "POST", "/self-scaling/", http.StatusMethodNotAllowed, "Allow", "GET, HEAD"},
-		{"the licence of a library", "GET", "/self-scaling/" + folder + "/vendor/uplot/LICENSE", http.StatusOK, "Content-Type", "text/plain; charset=utf-8"},
+		{"the licence of a library", "GET", "/self-scaling/" + folder + "/third-party/uplot/LICENSE", http.StatusOK, "Content-Type", "text/plain; charset=utf-8"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			res := ask(t, h, tt.method, tt.target, nil)
@@ -186,7 +186,7 @@ func TestOwnModulesKeepThePolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = fs.WalkDir(page, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || path.Ext(name) != ".js" || strings.HasPrefix(name, "vendor/") {
+		if err != nil || d.IsDir() || path.Ext(name) != ".js" || strings.HasPrefix(name, "third-party/") {
 			return err
 		}
 		data, err := fs.ReadFile(page, name)
@@ -305,7 +305,7 @@ func TestCompression(t *testing.T) {
 
 // The libraries are what their packages had, and each has its licence beside it.
 func TestVendoredFilesAreUnchanged(t *testing.T) {
-	vendor, err := fs.Sub(embedded, "page/vendor")
+	vendor, err := fs.Sub(embedded, "page/third-party")
 	if err != nil {
 		t.Fatal(err)
 	}
