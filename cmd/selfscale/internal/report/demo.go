@@ -32,12 +32,13 @@ func Demo(ctx context.Context, o cli.DemoOptions, c cli.Console) error {
 	if err != nil {
 		return err
 	}
+	relMAE := forecastErrors(ctx, in)
 	r, err := judge(ctx, in, &cli.ReportOptions{Protection: schemas.DefaultPolicy().Protection}, c)
 	if err != nil {
 		return err
 	}
 	var page bytes.Buffer
-	summary, err := json.MarshalIndent(r, "", "  ")
+	summary, err := json.MarshalIndent(r.demoSummary(relMAE), "", "  ")
 	if err := errors.Join(err, r.writeHTML(&page)); err != nil {
 		return err
 	}
