@@ -19,7 +19,7 @@ BENCH ?= .
 SHOTS ?= bin/page
 
 .DEFAULT_GOAL := help
-.PHONY: help test test-race test-minio test-prometheus test-report test-oracle test-modules test-demo test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-scale fuzz bench build demo generate snapshot release clean
+.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-modules test-demo test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-scale fuzz bench build demo generate snapshot release clean
 
 ##@ Everyday
 
@@ -43,7 +43,7 @@ lint: ## check form: gofmt, vet, staticcheck, go.mod, import arrows
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "gofmt must leave these files as they are:"; echo "$$unformatted"; exit 1; fi
 	$(GO) vet ./...
-	$(GO) vet -tags minio,demo,e2e,load,schemathesis,measure ./test/...
+	$(GO) vet -tags compat,minio,demo,e2e,load,schemathesis,measure ./test/...
 	$(GO) vet -tags prometheus ./controller/cluster/prometheus ./cmd/selfscale/internal/report
 	$(GO) run $(STATICCHECK) ./...
 	$(GO) mod tidy -diff
@@ -67,6 +67,9 @@ verify: lint test test-race ## what must pass before a commit is shared
 
 test-race: ## run the same tests under the race detector
 	CGO_ENABLED=1 $(GO) test -race -timeout 60m ./...
+
+test-compat: ## compare interfaces and stores with those of the releases, and try the program of go install
+	$(GO) test -count=1 -timeout 30m -tags compat ./test/compat
 
 test-minio: ## run the store's suite against a real MinIO server, built on first use
 	$(GO) test -count=1 -timeout 30m -tags minio -v ./test/minio/...

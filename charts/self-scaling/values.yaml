@@ -175,6 +175,11 @@ schedules:
     cron: ["5 0 * * *"]
     startingDeadlineSeconds: 3600
     suspend: false
+  # -- A schedule for measuring alone, with the keys of cycle. If collect or infer has a key, these two
+  # pipelines run instead of cycle, and take their other keys from it.
+  collect: {}
+  # -- A schedule for deciding alone.
+  infer: {}
 
 # Trainings besides those of the schedule.
 training:

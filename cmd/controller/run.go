@@ -197,7 +197,7 @@ func plans(i *installation.Installation) ([]controller.Plan, error) {
 		return nil, err
 	}
 	var out []controller.Plan
-	for _, name := range []string{"cycle", "train"} {
+	for _, name := range []string{"cycle", "collect", "infer", "train"} {
 		plan, ok := all[name]
 		if !ok {
 			continue

@@ -77,6 +77,9 @@ type Schedules struct {
 	Timezone string    `json:"timezone,omitempty"`
 	Cycle    *Schedule `json:"cycle,omitempty"`
 	Train    *Schedule `json:"train,omitempty"`
+	// Collect and Infer are the two halves of Cycle.
+	Collect *Schedule `json:"collect,omitempty"`
+	Infer   *Schedule `json:"infer,omitempty"`
 }
 
 // Schedule configures when a pipeline runs.
@@ -271,7 +274,7 @@ func (i *Installation) Plans() (map[string]Plan, error) {
 	for _, x := range []struct {
 		pipeline string
 		s        *Schedule
-	}{{"cycle", i.Schedules.Cycle}, {"train", i.Schedules.Train}} {
+	}{{"cycle", i.Schedules.Cycle}, {"train", i.Schedules.Train}, {"collect", i.Schedules.Collect}, {"infer", i.Schedules.Infer}} {
 		if x.s == nil || !x.s.Enabled {
 			continue
 		}

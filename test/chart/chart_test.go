@@ -138,7 +138,7 @@ func TestTheSchemaKnowsExactlyTheValues(t *testing.T) {
 			t.Errorf("values%s: the schema lets in what it does not know", path)
 		}
 		got, want := slices.Sorted(maps.Keys(fields)), slices.Sorted(maps.Keys(properties))
-		if path == ".trainer.resources" || strings.HasSuffix(path, ".resources") {
+		if path == ".trainer.resources" || strings.HasSuffix(path, ".resources") || path == ".schedules.collect" || path == ".schedules.infer" {
 			return // what is not set there has no key
 		}
 		if diff := cmp.Diff(want, got); diff != "" {

@@ -312,6 +312,18 @@ secret:
 {{- include "self-scaling.calendarVolumeMounts" . }}
 {{- end -}}
 
+{{/* The schedules by pipeline: cycle, or its two halves. */}}
+{{- define "self-scaling.schedules" -}}
+{{- $given := .Values.schedules -}}
+{{- $all := pick $given "train" -}}
+{{- range ternary (list "cycle") (list "collect" "infer") (empty (or $given.collect $given.infer)) -}}
+{{- $schedule := deepCopy $given.cycle -}}
+{{- range $key, $value := index $given . }}{{ $_ := set $schedule $key $value }}{{ end -}}
+{{- $_ := set $all . $schedule -}}
+{{- end -}}
+{{- toYaml $all -}}
+{{- end -}}
+
 {{/* How far back a run reads that makes up for history: only Prometheus knows the past. */}}
 {{- define "self-scaling.backfill" -}}
 {{- if .Values.prometheus.url }}{{ .Values.backfill }}{{ end -}}

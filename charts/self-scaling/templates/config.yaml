@@ -21,7 +21,8 @@ engine: {{ .Values.engine }}
 labels:
   {{- include "self-scaling.labels" . | nindent 2 }}
 schedules:
-  {{- toYaml .Values.schedules | nindent 2 }}
+  timezone: {{ .Values.schedules.timezone }}
+  {{- include "self-scaling.schedules" . | nindent 2 }}
 {{- with .Values.prometheus.url }}
 prometheus: {{ . | quote }}
 backfill: {{ $.Values.backfill }}

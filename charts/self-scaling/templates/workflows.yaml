@@ -235,7 +235,7 @@ spec:
         env:
           {{- include "self-scaling.stepEnv" $ | nindent 10 }}
     {{- end }}
-{{- with index $.Values.schedules $p.name }}
+{{- with index (include "self-scaling.schedules" $ | fromYaml) $p.name }}
 {{- if .enabled }}
 ---
 apiVersion: argoproj.io/v1alpha1
