@@ -27,7 +27,7 @@ type Outlook struct {
 func NewOutlook(d *schemas.Decision, interval time.Duration, decisions int) *Outlook {
 	o := &Outlook{interval: interval, pods: make([]float64, decisions), moving: len(d.Moves) > 0}
 	o.last = schemas.Decision{
-		Time: d.Time, Policy: d.Policy, Formula: d.Formula, Reason: d.Reason, Demands: d.Demands,
+		Time: d.Time, Policy: d.Policy, Formula: d.Formula, Reason: d.Reason, Demands: d.Demands, Memory: d.Memory,
 		MinReplicas: d.MinReplicas, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince, Applied: d.Applied,
 	}
 	o.last.Policy.Choice = nil
@@ -42,7 +42,7 @@ func (o *Outlook) next(i int) schemas.Decision {
 	at := o.last.Time.Add(time.Duration(i+1) * o.interval)
 	p := &o.last.Policy
 	return schemas.Decision{
-		Time: at, From: at, To: at.Add(o.interval + p.LeadTime), Policy: *p, Reason: schemas.NoForecast,
+		Time: at, From: at, To: at.Add(o.interval + p.LeadTime), Policy: *p, Reason: schemas.NoForecast, Memory: o.last.Memory,
 		MinReplicas: p.MinReplicas, MaxReplicas: p.MaxReplicas,
 	}
 }
@@ -53,6 +53,16 @@ func (o *Outlook) Add(f *schemas.Forecast) {
 	if !o.last.Reason.HasFloor() || o.last.Formula == schemas.FormulaClassic {
 		return
 	}
+	m := o.last.Memory
+	if m == nil || f.Resource != schemas.Memory {
+		o.add(f)
+	}
+	if m != nil && m.PerCore > 0 && f.Resource == schemas.CPU {
+		o.add(MemoryOfWork(m, f, math.Inf(1))) // the decision has no demand if its pods hold too much
+	}
+}
+
+func (o *Outlook) add(f *schemas.Forecast) {
 	request := 0.0
 	for i := range o.last.Demands {
 		if o.last.Demands[i].Resource == f.Resource {

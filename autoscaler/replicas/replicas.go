@@ -14,10 +14,13 @@
 //
 // If the peaks are forecast, there are two demands. The first is the median of the mean
 // at the target utilisation: the autoscaler itself is expected to ask for that. The second
-// is the policy's quantile of the peak at the peak utilisation, because a mean hides short
+// is the policy's quantile of the peak at the capacity of a pod, because a mean hides short
 // peaks. If only means are known, the policy's quantile of the mean replaces both. If a
 // replay of the last days has chosen the quantile, the second demand is the only one,
 // because that is what the replay has tried.
+//
+// Memory takes part only if the autoscaler or the policy has a target for it, and then only
+// what more pods relieve: see [FitMemory].
 //
 // A metric that the component's autoscaler scales on is a resource, too: a pod requests the
 // autoscaler's target, and may use all of it. Where it is forecast, a resource takes part
@@ -68,6 +71,9 @@ type Input struct {
 	// cores and bytes: the scale against which a forecast is judged. A resource
 	// that is absent is not judged.
 	Highest map[schemas.Resource]float64
+	// Memory splits the memory into that of the pods and that of the work. Where it is nil,
+	// the number of pods is not known, and all memory counts as that of the work.
+	Memory *schemas.PodMemory
 	// Idle is the usage of each resource below which a component is asleep, if its
 	// MinReplicas is 0. A resource that is absent never was 0.
 	Idle map[schemas.Resource]float64
@@ -157,6 +163,11 @@ func Plan(in Input) schemas.Decision {
 	}
 	metric := !classic && in.Forecasts[schemas.Custom] != nil && in.Requests[schemas.Custom] > 0
 
+	if !classic && in.Memory != nil && in.Policy.Names(schemas.Memory) && in.Forecasts[schemas.Memory] != nil {
+		d.Memory = in.Memory
+		in.relieve()
+	}
+
 	course := newCourse(&in, &d)
 	requested := false
 	reason, problem := schemas.NoForecast, "no resource has a forecast"
@@ -166,7 +177,7 @@ func Plan(in Input) schemas.Decision {
 		if !(request > 0) || math.IsInf(request, 0) || r == schemas.Custom && !metric {
 			continue
 		}
-		if metric && in.Policy.UtilizationFrom(r, schemas.Mean) == schemas.FromDefault {
+		if (metric || r == schemas.Memory && !classic) && !in.Policy.Names(r) {
 			continue
 		}
 		requested = true
@@ -210,6 +221,9 @@ func Plan(in Input) schemas.Decision {
 	}
 	if !requested {
 		reason, problem = schemas.NoRequests, "no resource has a known request"
+		if in.Requests[schemas.Memory] > 0 && !in.Policy.Names(schemas.Memory) {
+			problem = "its pods request no CPU, and neither the autoscaler nor the policy has a target for memory"
+		}
 	}
 	if len(d.Demands) == 0 {
 		Release(&d, reason, problem)
@@ -301,6 +315,9 @@ func Conclude(d *schemas.Decision) {
 	} else {
 		d.Message += fmt.Sprintf("%s is forecast to reach %s %s: %s at %.0f %%%s of a request of %s",
 			top.Resource, usage, bucket, Count(top.Replicas, "replica"), 100*top.Utilization, Origin(top.UtilizationFrom), request)
+	}
+	if top.Resource == schemas.Memory && d.Memory != nil {
+		d.Message += ", beside the " + Quantity(schemas.Memory, d.Memory.Own) + " that each pod holds anyway"
 	}
 	if n := len(clamps); n > 0 {
 		c := clamps[n-1]
@@ -549,7 +566,11 @@ func demand(d *schemas.Decision, f *schemas.Forecast, s schemas.Statistic, level
 	case d.Formula == schemas.FormulaClassic:
 		out.Utilization, out.UtilizationFrom = classicUtilization, schemas.FromFormula
 	case s == schemas.Peak && f.Resource != schemas.Custom:
-		out.Utilization = d.Policy.PeakUtilization
+		c := d.Policy.Capacity(f.Resource)
+		out.Utilization, out.UtilizationFrom = c.Share, c.From
+	}
+	if f.Resource == schemas.Memory && d.Memory != nil {
+		out.Utilization -= d.Memory.Own / request
 	}
 	out.Replicas = demandReplicas(d.Formula, &out)
 	return out

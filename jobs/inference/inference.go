@@ -185,7 +185,7 @@ const atOnce = 256
 
 // passSize returns the number of components in one pass.
 func passSize(buckets int) int {
-	return max(1, passBytes/max(1, 32*buckets)) // mean and maximum of two resources
+	return max(1, passBytes/max(1, 40*buckets)) // mean and maximum of two resources, and the pods
 }
 
 // plan makes the forecasts and the decisions of a run. Previous has the decisions of the
@@ -369,6 +369,7 @@ func NewCandidate(h *schemas.History, now time.Time, catalog Catalog, previous *
 		Now:       now,
 		Policy:    catalog.Policy(h.Component),
 		Series:    h.Series,
+		Pods:      h.Pods,
 		Requests:  requests,
 		Target:    catalog.Target(h.Component),
 		Previous:  previous,

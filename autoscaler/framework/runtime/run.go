@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -134,7 +135,7 @@ func (r *Result) interrupted(ctx context.Context) bool {
 // binding cycle needs neither, and those of all components of a run need not be in
 // memory together.
 func (r *Result) Release() {
-	r.Candidate.Series, r.Candidate.Measured = nil, nil
+	r.Candidate.Series, r.Candidate.Measured, r.Candidate.Pods = nil, nil, nil
 	for resource := range r.Forecasts {
 		r.Forecasts[resource] = nil // that there was one still counts
 	}
@@ -164,6 +165,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		Requests:  c.Requests,
 		Forecasts: r.Forecasts,
 		Highest:   highest(c),
+		Memory:    podMemory(c),
 		Idle:      idle(c),
 		Histories: framework.ReadGrades(r.state),
 		Mixtures:  mixtures(r.state, r.Forecasts),
@@ -227,6 +229,15 @@ func highest(c *framework.Candidate) map[schemas.Resource]float64 {
 		}
 	}
 	return out
+}
+
+// podMemory returns how the memory depends on pods and work, if it counts and that is known.
+func podMemory(c *framework.Candidate) *schemas.PodMemory {
+	memory := c.Series[schemas.Memory]
+	if memory == nil || !c.Policy.Names(schemas.Memory) {
+		return nil
+	}
+	return replicas.FitMemory(cmp.Or(c.Series[schemas.CPU], &schemas.Series{}).Mean, memory.Mean, c.Pods)
 }
 
 // idle returns half of the usage that each resource has at least when the component is

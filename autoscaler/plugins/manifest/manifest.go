@@ -63,7 +63,7 @@ func (b *Binder) Bind(_ context.Context, _ *framework.CycleState, c *framework.C
 }
 
 // HPA returns the object that carries a decision out: its bounds, and a
-// utilisation target for each resource that the pods request. Where the
+// utilisation target for CPU and, if the policy or the classic formula has one, for memory. Where the
 // workload is not known, the target is a Deployment named as the component's
 // labels suggest, "service-component". It returns an error with
 // [schemas.CodeInvalidData] where no resource is requested or the namespace is
@@ -97,7 +97,7 @@ func HPA(c *framework.Candidate, d *schemas.Decision) (*autoscalingv2.Horizontal
 	minReplicas := d.MinReplicas // its own, so that the record cannot change it
 	hpa.Spec.MinReplicas = &minReplicas
 	for _, r := range schemas.PodResources() {
-		if !(c.Requests[r] > 0) {
+		if !(c.Requests[r] > 0) || r == schemas.Memory && !d.Policy.Names(r) && d.Formula != schemas.FormulaClassic {
 			continue
 		}
 		percent := max(1, int32(math.Round(100*d.Policy.Utilization(r))))
@@ -105,7 +105,7 @@ func HPA(c *framework.Candidate, d *schemas.Decision) (*autoscalingv2.Horizontal
 			percent = int32(math.Round(100 * d.Policy.TunedTarget))
 		}
 		for _, demand := range d.Demands {
-			if demand.Resource == r && demand.Statistic == schemas.Mean { // the formula may have its own
+			if demand.Resource == r && demand.Statistic == schemas.Mean && (r == schemas.CPU || d.Memory == nil) { // the formula may have its own
 				percent = max(1, int32(math.Round(100*demand.Utilization)))
 			}
 		}
@@ -118,7 +118,7 @@ func HPA(c *framework.Candidate, d *schemas.Decision) (*autoscalingv2.Horizontal
 		})
 	}
 	if len(hpa.Spec.Metrics) == 0 {
-		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s must request cpu or memory to be given an autoscaler, but requests neither", id)
+		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s must request cpu, or memory with a memoryUtilization in its policy, to be given an autoscaler, but requests neither", id)
 	}
 	return hpa, nil
 }
