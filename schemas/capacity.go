@@ -96,12 +96,12 @@ func HighestTarget(own float64) float64 {
 // of what a pod serves. Following advice does not change it.
 func suggested(target float64) float64 {
 	if stop, ok := stopOf(target); ok {
-		return stop / DefaultMaxTarget
+		return math.Round(100*stop) / (100 * DefaultMaxTarget)
 	}
 	if target > DefaultMaxTarget && target <= .9 { // the autoscaler still keeps pods within their request
 		return 1
 	}
-	return target / .7
+	return math.Round(1e4*target/.7) / 1e4
 }
 
 // PodMemory says how the memory of a component depends on its pods and on its work.

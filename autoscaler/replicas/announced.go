@@ -79,3 +79,17 @@ func announced(d *schemas.Decision, a *schemas.Announced) int32 {
 	}
 	return n
 }
+
+// outrank keeps a replay of the last week from lowering the floor for a time that is unlike that
+// week: an event, or an announced multiple of the usual. The floor is then at least that of a
+// component without a choice.
+func outrank(d *schemas.Decision, event bool) {
+	p := &d.Policy
+	for i := range p.Announced {
+		o, ok := p.Announced[i].Next(d.From)
+		event = event || ok && o.Times > 0 && o.Start.Before(d.To)
+	}
+	if event && p.QuantileFrom == schemas.FromReplay {
+		p.Quantile, p.QuantileFrom = max(p.Quantile, schemas.DefaultPolicy().Quantile), ""
+	}
+}

@@ -41,10 +41,12 @@ func NewOutlook(d *schemas.Decision, interval time.Duration, decisions int) *Out
 func (o *Outlook) next(i int) schemas.Decision {
 	at := o.last.Time.Add(time.Duration(i+1) * o.interval)
 	p := &o.last.Policy
-	return schemas.Decision{
+	d := schemas.Decision{
 		Time: at, From: at, To: at.Add(o.interval + p.LeadTime), Policy: *p, Reason: schemas.NoForecast, Memory: o.last.Memory,
 		MinReplicas: p.MinReplicas, MaxReplicas: p.MaxReplicas,
 	}
+	outrank(&d, false)
+	return d
 }
 
 // Add adds the forecast of a resource. It has no effect if the decision has not used that

@@ -88,6 +88,8 @@ type Input struct {
 	Moves bool
 	// Live allows live floors, if the decision has a floor that moves. It may be nil.
 	Live *schemas.Live
+	// Event says that the decision is about an event of a calendar.
+	Event bool
 	// Collapsed says that the usage has suddenly fallen far below all that was ever seen at
 	// this time of the day. It is empty if it has not.
 	Collapsed string
@@ -153,6 +155,7 @@ func Plan(in Input) schemas.Decision {
 			d.AdviceCommand = c.Command(d.Component, from)
 		}
 	}
+	outrank(&d, in.Event)
 	if d.Policy.Quantile == 0 && !classic {
 		if c := d.Policy.Choice; c != nil && c.Worse != "" {
 			Release(&d, schemas.WorseOff, c.Worse)

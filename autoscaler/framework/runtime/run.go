@@ -172,6 +172,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		Previous:  c.Previous,
 		Moves:     c.Moves,
 		Live:      c.Live,
+		Event:     framework.ReadEvent(r.state),
 		Collapsed: collapsed(c),
 	})
 	d.Profile = f.profile.Name

@@ -33,7 +33,11 @@ type restoreKey struct{ resource schemas.Resource }
 
 // View skips components whose service has neither a calendar nor a time zone.
 func (p *Calendar) View(_ context.Context, state *framework.CycleState, c *framework.Candidate, r schemas.Resource, steps int) (*schemas.Series, int, *framework.Status) {
-	seen, ahead, restore := p.calendars.Of(c.Component.Service).View(c.Series[r], steps)
+	own := p.calendars.Of(c.Component.Service)
+	if len(own.Between(c.Now, c.Now.Add(2*schemas.DefaultStep+c.Policy.LeadTime))) > 0 { // until the decision expires
+		framework.WriteEvent(state)
+	}
+	seen, ahead, restore := own.View(c.Series[r], steps)
 	if restore == nil {
 		return nil, 0, framework.NewStatus(framework.Skip, schemas.NoForecast, "the service has no calendar and no time zone")
 	}
