@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -16,55 +17,55 @@ import (
 // autoscaler looks back.
 const settling = time.Hour
 
-// workload returns a component with its autoscaler for a replay without floors. It reports
-// false if a replay cannot know what the autoscaler does.
-func workload(c *wire.Component) (replay.Workload, bool) {
-	lead, err := time.ParseDuration(c.Policy.LeadTime)
-	if err != nil || c.Policy.MinReplicas < 1 || len(c.NotForecast) > 0 || c.Autoscaler == "" {
-		return replay.Workload{}, false
+// workload returns a component with its autoscaler for a replay without floors. The setup that was
+// recorded may be nil. An error means that a replay cannot know what the autoscaler does.
+func workload(c *wire.Component, setup *schemas.Setup, usage replay.Usage) (*replay.Workload, error) {
+	d, err := (&wire.Decision{Policy: &c.Policy}).Record()
+	if err != nil {
+		return nil, err
 	}
-	w := replay.Workload{
-		Requests: schemas.Requests{}, Utilization: map[schemas.Resource]float64{}, Demand: map[schemas.Resource]replay.Trace{},
-		MinReplicas: c.Policy.MinReplicas, MaxReplicas: c.Policy.MaxReplicas, StartUp: lead,
-	}
+	requests := schemas.Requests{}
 	for r, q := range c.Requests {
-		w.Requests[schemas.Resource(r)] = q
+		requests[schemas.Resource(r)] = q
 	}
-	// An autoscaler without a target for memory does not look at memory.
-	if w.Requests[schemas.CPU] > 0 {
-		w.Utilization[schemas.CPU] = c.Policy.CPUUtilization / 100
-	}
-	if w.Requests[schemas.Memory] > 0 && c.Policy.MemoryUtilizationFrom != "" {
-		w.Utilization[schemas.Memory] = c.Policy.MemoryUtilization / 100
-	}
-	return w, len(w.Utilization) > 0
+	return replay.Describe(cmp.Or(setup, replay.SetupOf(&d.Policy, requests)), d.Policy, usage)
 }
 
 // addAlone adds to each bucket the number of pods that the autoscaler alone would have. It adds
 // nothing where the usage is not known by the minute.
 func addAlone(ctx context.Context, s *samples.Snapshot, c *wire.Component, h *wire.History) error {
-	w, ok := workload(c)
-	if !ok || len(h.Buckets) == 0 || h.Buckets[len(h.Buckets)-1].Custom != nil {
+	if len(c.NotForecast) > 0 || c.Autoscaler == "" || len(h.Buckets) == 0 || h.Buckets[len(h.Buckets)-1].Custom != nil {
 		return nil
 	}
 	start, end := h.Buckets[0].Start.Add(-settling), h.Buckets[len(h.Buckets)-1].Start.Add(s.Step())
-	found, err := s.Minutes(ctx, []schemas.ComponentID{schemas.ComponentID(c.ID)}, start, end)
+	ids := []schemas.ComponentID{schemas.ComponentID(c.ID)}
+	found, err := s.Minutes(ctx, ids, start, end)
 	if err != nil {
 		return fmt.Errorf("read the usage of %s by the minute: %w", c.ID.Component, err)
 	}
 	if len(found) == 0 {
 		return nil
 	}
-	cpu, memory := found[0].CPU, found[0].Memory
+	all, err := s.Scaled(ctx, ids, start, end)
+	if err != nil {
+		return fmt.Errorf("read how %s was scaled: %w", c.ID.Component, err)
+	}
+	var scaled samples.Scaled
+	if len(all) > 0 {
+		scaled = all[0]
+	}
+	cpu := found[0].CPU
+	w, err := workload(c, scaled.Setup(), replay.Usage{Start: start, CPU: cpu, Memory: found[0].Memory, Pods: replay.Counts(scaled.Pods)})
+	if err != nil {
+		return nil // the history is whole without it
+	}
 	first := 0
 	for first < len(cpu) && math.IsNaN(cpu[first]) {
 		first++
 	}
 	start = start.Add(time.Duration(first) * time.Minute)
-	w.Demand[schemas.CPU] = replay.Trace{Start: start, Values: cpu[first:]}
-	w.Demand[schemas.Memory] = replay.Trace{Start: start, Values: memory[first:]}
 	buckets := h.Buckets
-	_, err = replay.Run(replay.Config{}, &w, start, make([]int32, len(cpu)-first), func(m *replay.Minute) {
+	_, err = replay.Run(replay.Config{}, w, start, make([]int32, len(cpu)-first), func(m *replay.Minute) {
 		over := m.Start.Add(time.Minute)
 		for len(buckets) > 0 && buckets[0].Start.Add(s.Step()).Before(over) {
 			buckets = buckets[1:]
@@ -74,8 +75,5 @@ func addAlone(ctx context.Context, s *samples.Snapshot, c *wire.Component, h *wi
 			buckets[0].ReplicasAlone = &n
 		}
 	})
-	if schemas.CodeOf(err) == schemas.CodeInvalidConfig {
-		return nil // such as a request that no pod can have
-	}
 	return err
 }

@@ -177,7 +177,7 @@ func (d *Decision) Record() (schemas.Decision, error) {
 		return record, schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", schemas.ComponentID(d.Component), err)
 	}
 	p := &record.Policy
-	for _, share := range []*float64{&p.CPUUtilization, &p.MemoryUtilization, &p.PeakUtilization, &p.Quantile, &p.MaxTarget, &p.TunedTarget} {
+	for _, share := range []*float64{&p.CPUUtilization, &p.MemoryUtilization, &p.PeakUtilization, &p.Quantile, &p.MaxTarget, &p.TunedTarget, &p.CPULimit} {
 		*share /= 100
 	}
 	return record, nil

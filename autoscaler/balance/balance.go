@@ -17,6 +17,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/daily"
 	"github.com/self-scaling/self-scaling/store/samples"
 )
@@ -30,6 +31,8 @@ type Past struct {
 	samples.Scaled
 	// Decided has the floors that were decided in mode Shadow. It is nil in mode Auto.
 	Decided []int32
+	// Policy is that of the component. Nil means the default.
+	Policy *schemas.Policy
 }
 
 // moment is a minute under self-scaling.
@@ -45,11 +48,12 @@ func (m *moment) short() bool { return m.need > float64(m.ready) }
 // Balance compares the minutes from the given one on. The minutes before it only give the
 // replay its start. The result is nil if nothing can be compared.
 func (p *Past) Balance(first int) (*daily.Balance, error) {
-	was, err := p.asItWas(first)
+	stretches, need := p.describe()
+	was, err := p.asItWas(stretches, need, first)
 	if err != nil {
 		return nil, err
 	}
-	other, err := p.replay(was.view, p.Decided, false)
+	other, err := p.replay(stretches, was.view, p.Decided, false)
 	if err != nil {
 		return nil, err
 	}
@@ -61,11 +65,12 @@ func (p *Past) Balance(first int) (*daily.Balance, error) {
 	var moments []moment
 	short, hours := 0, 0. // of the other way, minus those of the replay as it was
 	for i := first; i < len(p.Pods); i++ {
-		if !p.known(i) || !was.known[i] || !other.known[i] {
+		if math.IsNaN(need[i]) {
 			continue
 		}
 		b.Minutes++
-		m := moment{i, p.need(i), p.Ready[i], p.Floor[i], false}
+		b.Tuned = b.Tuned || p.Setups[i].Target > 0 || p.Setups[i].Window > 0
+		m := moment{i, need[i], p.Ready[i], p.Floor[i], false}
 		real.Short += count(m.short())
 		real.Hours += float64(p.Pods[i]) / 60
 		short += count(m.need > float64(other.ready[i])) - count(m.need > float64(was.ready[i]))
@@ -97,27 +102,6 @@ func count(b bool) int {
 		return 1
 	}
 	return 0
-}
-
-// known reports whether the usage and the pods of a minute are known.
-func (p *Past) known(i int) bool {
-	return p.Pods[i] >= 0 && p.Ready[i] >= 0 && p.Setups[i] != nil && !math.IsNaN(p.need(i))
-}
-
-// need returns the number of pods whose requests cover the usage of a minute. More than
-// maxReplicas do not count, because no way of scaling has them. It is NaN if the usage is
-// unknown.
-func (p *Past) need(i int) float64 {
-	need := math.NaN()
-	for r, usage := range p.usage() {
-		if request := p.Setups[i].Requests[r]; request > 0 && !math.IsNaN(usage[i]) && !(usage[i]/request <= need) {
-			need = usage[i] / request
-		}
-	}
-	if need > float64(p.Setups[i].MaxReplicas) {
-		return 0
-	}
-	return need
 }
 
 const (

@@ -1,9 +1,12 @@
 package balance
 
 import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -24,9 +27,8 @@ var views = []view{{delay: time.Minute}, {delay: time.Nanosecond, early: 1}, {de
 
 // course is the result of a replay, with a value for each minute.
 type course struct {
-	view  view
-	known []bool
-	pods  []float64 // the mean over the minute
+	view view
+	pods []float64 // the mean over the minute
 	// begins and ready have the pods at its beginning: all of them, and the Ready ones.
 	begins, ready []int32
 	// matched counts the minutes in which a replay as it was has the real number of pods, or
@@ -35,14 +37,14 @@ type course struct {
 }
 
 // asItWas replays what has happened. It takes the view with which the replay comes closest.
-func (p *Past) asItWas(first int) (best *course, err error) {
+func (p *Past) asItWas(stretches []stretch, need []float64, first int) (best *course, err error) {
 	for _, v := range views {
-		c, err := p.replay(v, p.Floor, true)
+		c, err := p.replay(stretches, v, p.Floor, true)
 		if err != nil {
 			return nil, err
 		}
 		for i := first; i < len(p.Pods); i++ {
-			if d := c.begins[i] - p.Pods[i]; c.known[i] && p.known(i) && -1 <= d && d <= 1 {
+			if d := c.begins[i] - p.Pods[i]; !math.IsNaN(need[i]) && -1 <= d && d <= 1 {
 				c.matched++
 			}
 		}
@@ -56,20 +58,17 @@ func (p *Past) asItWas(first int) (best *course, err error) {
 // replay runs the component through its usage with the given floors. A floor below the
 // user's own minReplicas has no effect. Actual means that the autoscaler has the target that
 // self-scaling has set.
-func (p *Past) replay(v view, floors []int32, actual bool) (*course, error) {
+func (p *Past) replay(stretches []stretch, v view, floors []int32, actual bool) (*course, error) {
 	n := len(p.Pods)
-	c := &course{view: v, known: make([]bool, n), pods: make([]float64, n), begins: make([]int32, n), ready: make([]int32, n)}
+	c := &course{view: v, pods: make([]float64, n), begins: make([]int32, n), ready: make([]int32, n)}
 	var m *replay.Machine
-	for from := 0; from < n; {
-		to := p.stretch(from)
-		w, err := p.workload(from, to, v.ahead, actual)
-		if err != nil {
-			return nil, err
-		}
-		if w == nil {
-			m, from = nil, to
+	var err error
+	for _, s := range stretches {
+		if s.workload == nil {
+			m = nil
 			continue
 		}
+		from, to, w := s.from, s.to, s.seen(v, p.Setups[s.from], actual)
 		if w.Replicas = max(0, p.Pods[from]); m != nil {
 			w.Replicas = m.Replicas()
 		}
@@ -86,14 +85,14 @@ func (p *Past) replay(v view, floors []int32, actual bool) (*course, error) {
 			}
 			c.begins[from] = m.Replicas()
 			minute := m.Next()
-			c.known[from], c.pods[from], c.ready[from] = true, minute.Replicas, minute.Ready
+			c.pods[from], c.ready[from] = minute.Replicas, minute.Ready
 		}
 	}
 	return c, nil
 }
 
-// stretch returns the end of the minutes from the given one on that have the same setup.
-func (p *Past) stretch(from int) int {
+// end returns the end of the minutes from the given one on that have the same setup.
+func (p *Past) end(from int) int {
 	setup, to := p.Setups[from], from+1
 	for ; to < len(p.Setups); to++ {
 		if next := p.Setups[to]; next != setup && (next == nil || setup == nil || lasting(next) != lasting(setup)) {
@@ -111,49 +110,56 @@ func lasting(s *schemas.Setup) string {
 	return without.String()
 }
 
-// usage returns the known usage by resource.
-func (p *Past) usage() map[schemas.Resource][]float64 {
-	return map[schemas.Resource][]float64{schemas.CPU: p.CPU, schemas.Memory: p.Memory}
+// stretch is some minutes with the same setup. Its workload is nil if they cannot be replayed.
+type stretch struct {
+	from, to int
+	workload *replay.Workload
 }
 
-// workload returns what a replay needs of a stretch. It is nil if the component cannot be
-// replayed: it may sleep, or its autoscaler depends on other metrics.
-func (p *Past) workload(from, to, ahead int, actual bool) (*replay.Workload, error) {
-	setup := p.Setups[from]
-	if setup == nil || setup.Others || setup.MinReplicas < 1 || setup.MaxReplicas < setup.MinReplicas {
-		return nil, nil
+// describe returns the stretches, and the number of pods that each minute needs. That is NaN for a
+// minute that cannot be compared. More than maxReplicas do not count, because no way of scaling
+// has them.
+func (p *Past) describe() (all []stretch, need []float64) {
+	policy := schemas.DefaultPolicy()
+	if p.Policy != nil {
+		policy = *p.Policy
 	}
-	w := &replay.Workload{
-		Demand: map[schemas.Resource]replay.Trace{}, Requests: setup.Requests, Utilization: map[schemas.Resource]float64{},
-		MinReplicas: setup.MinReplicas, MaxReplicas: setup.MaxReplicas, StartUp: schemas.DefaultPolicy().LeadTime,
-	}
-	for i := from; i < to; i++ {
-		if d := time.Duration(p.Setups[i].StartUp); d > 0 {
-			w.StartUp = d
-			break
+	usage := replay.Usage{Start: p.Start, CPU: p.CPU, Memory: p.Memory, Pods: replay.Counts(p.Pods)}
+	need = slices.Repeat([]float64{math.NaN()}, len(p.Pods))
+	for from := 0; from < len(need); {
+		s := stretch{from: from, to: p.end(from)}
+		if p.Setups[from] != nil {
+			setup := *p.Setups[from]
+			for _, later := range p.Setups[from:s.to] {
+				setup.StartUp = cmp.Or(setup.StartUp, later.StartUp)
+			}
+			s.workload, _ = replay.Describe(&setup, policy, usage) // the nightly choice tells the reason
 		}
-	}
-	for r, values := range p.usage() {
-		w.Demand[r] = replay.Trace{Start: p.Start.Add(-time.Duration(ahead) * time.Minute), Values: values}
-		if u := setup.Utilization[r]; u > 0 && setup.Requests[r] > 0 {
-			w.Utilization[r] = u
+		for ; from < s.to; from++ {
+			if w := s.workload; w != nil && p.Pods[from] >= 0 && p.Ready[from] >= 0 {
+				if need[from] = w.Need(p.Start.Add(time.Duration(from) * time.Minute)); need[from] > float64(w.MaxReplicas) {
+					need[from] = 0
+				}
+			}
 		}
+		all = append(all, s)
 	}
-	if len(w.Utilization) == 0 {
-		return nil, nil
+	return all, need
+}
+
+// seen returns the workload in a view. Actual means that it has the target and the window that
+// were in force.
+func (s *stretch) seen(v view, setup *schemas.Setup, actual bool) *replay.Workload {
+	w := *s.workload
+	w.Demand, w.Utilization = maps.Clone(w.Demand), maps.Clone(w.Utilization)
+	for r, trace := range w.Demand {
+		w.Demand[r] = replay.Trace{Start: trace.Start.Add(-time.Duration(v.ahead) * time.Minute), Values: trace.Values}
 	}
-	if actual && setup.Target > 0 {
-		w.Utilization[schemas.CPU] = setup.Target
-	}
-	var err error
-	if w.Behavior, err = replay.ParseBehavior(setup.Behavior, hpa.DefaultConfig()); err != nil {
-		return nil, err
+	if target := cmp.Or(setup.Target, setup.Utilization[schemas.CPU]); actual && target > 0 {
+		w.Utilization[schemas.CPU] = target
 	}
 	if actual && setup.Window > 0 {
-		if w.Behavior == nil {
-			w.Behavior = hpa.DefaultBehavior(hpa.DefaultConfig())
-		}
-		w.Behavior.ScaleDown.Stabilization = time.Duration(setup.Window) * time.Second
+		w.StabilizeDown(time.Duration(setup.Window) * time.Second)
 	}
-	return w, nil
+	return &w
 }

@@ -47,12 +47,12 @@ func (l *Ledger) Extend(ctx context.Context, store *artifact.Store, table *daily
 	if err != nil {
 		return fmt.Errorf("read the decisions: %w", err)
 	}
-	shadow := map[schemas.ComponentID]bool{}
+	policies := map[schemas.ComponentID]*schemas.Policy{}
 	var ids []schemas.ComponentID // decisions are in the order of components
 	for i := range set.Decisions {
 		if d := &set.Decisions[i]; d.Policy.Mode != schemas.Off {
 			ids = append(ids, d.Component)
-			shadow[d.Component] = d.Policy.Mode == schemas.Shadow
+			policies[d.Component] = &d.Policy
 		}
 	}
 	if err := l.read(ctx, store, start); err != nil {
@@ -80,15 +80,14 @@ func (l *Ledger) Extend(ctx context.Context, store *artifact.Store, table *daily
 			if !ok {
 				continue
 			}
-			p := Past{Start: start, CPU: minutes[k].CPU, Memory: minutes[k].Memory, Scaled: scaled[i]}
-			if shadow[id] {
+			p := Past{Start: start, CPU: minutes[k].CPU, Memory: minutes[k].Memory, Scaled: scaled[i], Policy: policies[id]}
+			if p.Policy.Mode == schemas.Shadow {
 				p.Decided = l.floors(id, start, len(p.Pods))
 			}
 			b, err := p.Balance(int(before / time.Minute))
 			if err != nil {
-				return fmt.Errorf("replay %s: %w", id, err)
-			}
-			if b != nil {
+				table.Of(id).NotReplayed = err.Error()
+			} else if b != nil {
 				table.Of(id).Balance = b
 			}
 		}

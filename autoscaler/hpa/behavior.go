@@ -17,6 +17,8 @@ type Rules struct {
 	Stabilization time.Duration
 	Select        Select
 	Policies      []Policy
+	// Tolerance replaces that of the cluster for this direction, unless it is nil.
+	Tolerance *float64
 }
 
 // Select says which of several policies decides.
@@ -120,9 +122,9 @@ func Most(cfg *Config, now time.Duration, spec *Spec, current int32, pods []Pod,
 	}
 	var most int32
 	var failure error
-	failed := 0
+	failed, within := 0, cfg.band(spec.Behavior)
 	for i, target := range spec.Targets {
-		n, _, err := Desired(cfg, now, target, current, pods, readings[i])
+		n, _, err := desired(cfg, within, now, target, current, pods, readings[i])
 		if err != nil {
 			failed++
 			if failure == nil {

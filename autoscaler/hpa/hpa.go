@@ -134,6 +134,10 @@ var (
 // that is missing, as using their whole request (or the target, where that is
 // higher). A change that this reverses or brings within tolerance is dropped.
 func Desired(cfg *Config, now time.Duration, target Target, current int32, pods []Pod, readings []Reading) (replicas, utilization int32, err error) {
+	return desired(cfg, cfg.band(nil), now, target, current, pods, readings)
+}
+
+func desired(cfg *Config, within band, now time.Duration, target Target, current int32, pods []Pod, readings []Reading) (replicas, utilization int32, err error) {
 	if len(pods) == 0 {
 		return 0, 0, ErrNoPods
 	}
@@ -173,7 +177,7 @@ func Desired(cfg *Config, now time.Duration, target Target, current int32, pods 
 
 	countUnready := up && unready.pods > 0
 	if !countUnready && missing.pods == 0 {
-		if cfg.tolerates(ratio) {
+		if within.tolerates(ratio) {
 			return current, utilization, nil
 		}
 		return int32(math.Ceil(ratio * float64(counted.pods))), utilization, nil
@@ -191,7 +195,7 @@ func Desired(cfg *Config, now time.Duration, target Target, current int32, pods 
 		all.join(unready)
 	}
 	second := float64(all.utilization()) / float64(target.Utilization)
-	if cfg.tolerates(second) || down && second > 1 || up && second < 1 {
+	if within.tolerates(second) || down && second > 1 || up && second < 1 {
 		return current, utilization, nil
 	}
 	replicas = int32(math.Ceil(second * float64(all.pods)))
@@ -224,9 +228,25 @@ func (s *sum) join(other sum) {
 // controller does.
 func (s *sum) utilization() int32 { return int32(s.value * 100 / s.request) }
 
-func (cfg *Config) tolerates(ratio float64) bool {
-	return 1-cfg.Tolerance <= ratio && ratio <= 1+cfg.Tolerance
+// band has the tolerances of the two directions.
+type band struct{ down, up float64 }
+
+func (cfg *Config) band(b *Behavior) band {
+	out := band{cfg.Tolerance, cfg.Tolerance}
+	if b != nil && b.ScaleDown.Tolerance != nil {
+		out.down = *b.ScaleDown.Tolerance
+	}
+	if b != nil && b.ScaleUp.Tolerance != nil {
+		out.up = *b.ScaleUp.Tolerance
+	}
+	return out
 }
+
+func (b band) tolerates(ratio float64) bool { return 1-b.down <= ratio && ratio <= 1+b.up }
+
+// UpTolerance returns by what share the usage must exceed the target before an autoscaler with a
+// behavior adds pods. The behavior may be nil.
+func (cfg *Config) UpTolerance(b *Behavior) float64 { return cfg.band(b).up }
 
 // disregarded reports whether a running pod's CPU usage says nothing yet.
 func disregarded(cfg *Config, now time.Duration, p *Pod, r *Reading) bool {

@@ -2,6 +2,8 @@ package replay
 
 import (
 	"encoding/json"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
@@ -31,6 +33,7 @@ func ParseBehavior(data []byte, cfg hpa.Config) (*hpa.Behavior, error) {
 type rulesJSON struct {
 	StabilizationWindowSeconds *int32
 	SelectPolicy               string
+	Tolerance                  json.RawMessage // a quantity: 0.05, "0.05" or "50m"
 	Policies                   []struct {
 		Type                 string
 		Value, PeriodSeconds int32
@@ -44,6 +47,13 @@ func (r *rulesJSON) over(out *hpa.Rules) error {
 	}
 	if w := r.StabilizationWindowSeconds; w != nil {
 		out.Stabilization = time.Duration(*w) * time.Second
+	}
+	if text := strings.Trim(string(r.Tolerance), `"`); text != "" && text != "null" {
+		v, err := strconv.ParseFloat(strings.NewReplacer("m", "e-3", "u", "e-6", "n", "e-9").Replace(text), 64)
+		if err != nil || !(v >= 0) {
+			return schemas.Errorf(schemas.CodeInvalidData, "tolerance must be a number from 0 on, but is %.40q", text)
+		}
+		out.Tolerance = &v
 	}
 	switch r.SelectPolicy {
 	case "", "Max":

@@ -46,12 +46,13 @@ type Machine struct {
 
 // signal is the demand for a resource.
 type signal struct {
-	resource schemas.Resource
-	values   []float64
-	offset   int     // of the first minute of the replay in values
-	request  float64 // of a pod, 0 where there is none
-	target   bool    // the autoscaler looks at it
-	exact    int64   // the request as the autoscaler computes with it
+	resource   schemas.Resource
+	values     []float64
+	offset     int     // of the first minute of the replay in values
+	serves     float64 // by a pod, 0 where that is not judged
+	own, limit float64 // the least and the most that a pod uses
+	target     bool    // the autoscaler looks at it
+	exact      int64   // the request as the autoscaler computes with it
 }
 
 // inputs is what a recommendation depends on while all pods are old.
@@ -78,15 +79,23 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 	first := w.MinReplicas
 	for _, r := range schemas.PodResources() {
 		trace, request := w.Demand[r], w.Requests[r]
-		s := signal{resource: r, values: trace.Values, offset: int(start.Sub(trace.Start) / time.Minute), request: request, exact: thousandths(request)}
+		s := signal{resource: r, values: trace.Values, offset: int(start.Sub(trace.Start) / time.Minute), serves: w.Serves(r), limit: math.Inf(1), exact: thousandths(request)}
+		if r == schemas.CPU && w.CPULimit > 0 {
+			s.limit = w.CPULimit
+		} else if r == schemas.Memory && w.Memory != nil {
+			s.own = w.Memory.Own
+		}
 		if u, ok := w.Utilization[r]; ok && request > 0 {
 			s.target = true
 			m.spec.Targets = append(m.spec.Targets, hpa.Target{CPU: r == schemas.CPU, Utilization: int32(math.Round(100 * u))})
-			if v := s.first(); !math.IsNaN(v) {
-				first = max(first, replicas.Ceil(v, request*u))
+			if v, each := s.first(), w.Within(r, u); !math.IsNaN(v) && each > 0 {
+				first = max(first, replicas.Ceil(v, each))
 			}
 		}
 		m.signals = append(m.signals, s)
+	}
+	if n := w.Serving.At(start); n > 0 && w.MemoryBlocks() { // the pods of the last peak are still there
+		first = max(first, int32(n))
 	}
 	if m.replicas = min(first, w.MaxReplicas); w.Replicas > 0 {
 		m.replicas = w.Replicas
@@ -234,10 +243,10 @@ func (m *Machine) judge() {
 		} else {
 			out.Memory = usage
 		}
-		if s.request == 0 || math.IsNaN(usage) {
+		if s.serves == 0 || math.IsNaN(usage) {
 			continue
 		}
-		need := usage / s.request
+		need := usage / s.serves
 		if need > float64(m.most) {
 			out.Unservable = true
 		}
@@ -268,8 +277,8 @@ func (m *Machine) recommend() {
 		}
 		demand := s.at(in.minute)
 		share := int64(0)
-		if in.spread > 0 && demand > 0 {
-			share = thousandths(demand / float64(in.spread))
+		if in.spread > 0 && demand >= 0 {
+			share = thousandths(min(s.own+demand/float64(in.spread), s.limit))
 		}
 		readings := slices.Grow(m.readings[target][:0], len(m.pods))[:len(m.pods)]
 		for j := range m.pods {
@@ -279,6 +288,8 @@ func (m *Machine) recommend() {
 				r.Known, r.Timestamp, r.Window = true, seen, m.config.MetricsWindow
 				if m.readyAt[j] <= seen {
 					r.Value = share
+				} else if s.own > 0 {
+					r.Value = thousandths(s.own)
 				}
 			}
 		}
@@ -295,6 +306,7 @@ func thousandths(v float64) int64 { return int64(math.Ceil(v*1000 - 1e-9)) }
 // scale adds pods or removes the youngest.
 func (m *Machine) scale(n int32) {
 	if n > m.replicas {
+		m.minute.Starts += int(n - m.replicas)
 		pod := hpa.Pod{Ready: hpa.NotReady, Started: m.now, Transition: m.now, Alike: n - m.replicas - 1}
 		if m.startUp == 0 {
 			pod.Ready = hpa.Ready

@@ -6,8 +6,8 @@
 //
 // The load of a workload is its total demand, one value a minute, whatever the number of
 // pods. It is spread evenly over the Ready pods. A minute counts as under-provisioned if
-// the demand is more than the Ready pods request. Such a minute has no effect on the next
-// one.
+// the demand is more than the capacity of the Ready pods. Such a minute has no effect on
+// the next one. [Describe] makes the input of a replay from what was measured.
 //
 // The simulation is simpler than a cluster. Pods always fit, and always become Ready
 // after the same time. A removed pod is gone at once. The youngest pods are removed
@@ -15,10 +15,12 @@
 package replay
 
 import (
+	"cmp"
 	"math"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -95,6 +97,50 @@ type Workload struct {
 	StartUp time.Duration
 	// Behavior limits the autoscaler; nil leaves the built-in limits.
 	Behavior *hpa.Behavior
+	// Capacity is what one pod serves. Of a resource that is absent, it serves its request.
+	Capacity map[schemas.Resource]schemas.Capacity
+	// CPULimit is the most cores that a pod can use, 0 if there is no limit.
+	CPULimit float64
+	// Memory says what each pod holds besides its part of the demand. Nil means nothing.
+	Memory *schemas.PodMemory
+	// Serving is the number of pods that have really served the demand, where that is known.
+	Serving Trace
+}
+
+// Within returns the demand that a pod takes within a share of its request. It is 0 if the pod
+// has no request, or holds that much by itself.
+func (w *Workload) Within(r schemas.Resource, share float64) float64 {
+	amount := share * w.Requests[r]
+	switch {
+	case r != schemas.Memory || w.Memory == nil:
+		return amount
+	case replicas.Blocks(w.Memory, amount):
+		return 0
+	}
+	return amount - w.Memory.Own
+}
+
+// Serves returns the demand that a pod takes at its capacity.
+func (w *Workload) Serves(r schemas.Resource) float64 {
+	return w.Within(r, cmp.Or(w.Capacity[r].Share, 1))
+}
+
+// Need returns the number of pods whose capacity is the demand of a minute, NaN if that is unknown.
+func (w *Workload) Need(at time.Time) float64 {
+	need := math.NaN()
+	for r, trace := range w.Demand {
+		if v, each := trace.At(at), w.Serves(r); each > 0 && !math.IsNaN(v) && !(v/each <= need) {
+			need = v / each
+		}
+	}
+	return need
+}
+
+// MemoryBlocks reports whether the memory of the pods themselves keeps the autoscaler from scaling
+// down.
+func (w *Workload) MemoryBlocks() bool {
+	u := w.Utilization[schemas.Memory]
+	return u > 0 && replicas.Blocks(w.Memory, u*w.Requests[schemas.Memory])
 }
 
 // StabilizeDown sets the stabilization window for scaling down, as
@@ -157,22 +203,24 @@ type Minute struct {
 	// MinReplicas is the least number that the autoscaler had: the operator's own, or a
 	// floor.
 	MinReplicas int32
-	// UnderProvisioned says that the demand was more than the Ready pods have
-	// requested.
+	// UnderProvisioned says that the demand was more than the capacity of the
+	// Ready pods.
 	UnderProvisioned bool
 	// Deficit is how many replicas were missing, a fraction included.
 	Deficit float64
 	// Unservable says that not even the operator's maxReplicas could have
 	// served the demand. Such a minute is never UnderProvisioned.
 	Unservable bool
-	// Hot says that more than 90 % of what the Ready pods request was in use, of a
+	// Hot says that more than 90 % of the capacity of the Ready pods was in use, of a
 	// resource that the autoscaler looks at.
 	Hot bool
 	// Changes is how often the number of pods has changed.
 	Changes int
+	// Starts is the number of pods that were created.
+	Starts int
 }
 
-// hot is the share of a request above which a pod counts as hot.
+// hot is the share of its capacity above which a pod counts as hot.
 const hot = 0.9
 
 // Totals adds up minutes.
@@ -182,6 +230,7 @@ type Totals struct {
 	UnservableMinutes       int
 	HotMinutes              int
 	Changes                 int
+	Starts                  int
 	// DeficitReplicaMinutes adds up the missing replicas of the
 	// under-provisioned minutes.
 	DeficitReplicaMinutes float64
@@ -199,6 +248,7 @@ func (t *Totals) Add(o Totals) {
 	t.UnservableMinutes += o.UnservableMinutes
 	t.HotMinutes += o.HotMinutes
 	t.Changes += o.Changes
+	t.Starts += o.Starts
 	t.DeficitReplicaMinutes += o.DeficitReplicaMinutes
 	t.ReplicaMinutes += o.ReplicaMinutes
 }
@@ -209,6 +259,7 @@ func (t *Totals) Count(m *Minute) {
 	t.ReplicaMinutes += m.Replicas
 	t.DeficitReplicaMinutes += m.Deficit
 	t.Changes += m.Changes
+	t.Starts += m.Starts
 	if m.UnderProvisioned {
 		t.UnderProvisionedMinutes++
 	}

@@ -74,6 +74,12 @@ func advise(w *Workload, next *schemas.Choice, least int32, price tuning.Price, 
 	case a.Leave():
 		parts = []string{"leave it: no rhythm"}
 	}
+	if w.MemoryBlocks() {
+		parts = append(parts, "memory blocks scaling down")
+	}
+	if w.Capacity[schemas.CPU].From == schemas.FromLimit && s.Today.UnderProvisionedMinutes > 0 {
+		parts = append(parts, "at the CPU limit for "+replicas.Count(int32(s.Today.UnderProvisionedMinutes), "minute"))
+	}
 	if a.MaxTooLow > tolerated {
 		parts = append(parts, fmt.Sprintf("maxReplicas %d is too low for %s", w.MaxReplicas, replicas.Count(int32(a.MaxTooLow), "minute")))
 	}
@@ -175,8 +181,8 @@ func wanted(w *replay.Workload, at time.Time) (int32, bool) {
 	most, known := int32(0), false
 	for r, u := range w.Utilization {
 		trace := w.Demand[r]
-		if v := trace.At(at); !math.IsNaN(v) && w.Requests[r] > 0 {
-			most, known = max(most, replicas.Ceil(v, w.Requests[r]*u)), true
+		if v := trace.At(at); !math.IsNaN(v) && w.Within(r, u) > 0 {
+			most, known = max(most, replicas.Ceil(v, w.Within(r, u))), true
 		}
 	}
 	return most, known

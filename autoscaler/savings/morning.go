@@ -12,7 +12,7 @@ import (
 // Morning is a part of a day, minute by minute. Its length is that of Need.
 type Morning struct {
 	Start time.Time
-	// Need is the number of pods whose requests are equal to the demand, NaN if it is unknown.
+	// Need is the number of pods whose capacity is equal to the demand, NaN if it is unknown.
 	Need []float64
 	// Today, Floors and Advised are the replays of the [Saving] with the same names.
 	Today, Floors, Advised []Moment
@@ -45,7 +45,7 @@ func (s *Saving) draw(w *Workload, review *tuning.Review, days []walk) error {
 			}
 			out = append(out, Moment{m.Ready, m.MinReplicas, m.UnderProvisioned})
 			if need != nil {
-				*need = append(*need, needed(w, m))
+				*need = append(*need, w.Need(m.Start))
 			}
 		})
 		return out, err
@@ -60,11 +60,9 @@ func (s *Saving) draw(w *Workload, review *tuning.Review, days []walk) error {
 	if err != nil {
 		return err
 	}
-	advised := today
-	if !s.Advice.Leave() {
-		if advised, err = record(worst.review, best, nil); err != nil {
-			return err
-		}
+	advised, err := record(worst.review, best, nil)
+	if err != nil {
+		return err
 	}
 	at := worstPart(need, today)
 	s.Morning = Morning{
@@ -72,17 +70,6 @@ func (s *Saving) draw(w *Workload, review *tuning.Review, days []walk) error {
 		Today: today[at : at+span], Floors: floors[at : at+span], Advised: advised[at : at+span],
 	}
 	return nil
-}
-
-// needed returns how many pods request what is in use.
-func needed(w *Workload, m *replay.Minute) float64 {
-	out := math.NaN()
-	for r, v := range map[schemas.Resource]float64{schemas.CPU: m.CPU, schemas.Memory: m.Memory} {
-		if n := v / w.Requests[r]; w.Requests[r] > 0 && !math.IsNaN(n) && !(n <= out) {
-			out = n
-		}
-	}
-	return out
 }
 
 // worstPart returns the first minute of the part of a day with the most missing pods or, if none

@@ -32,7 +32,8 @@ type Workload struct {
 	replay.Workload
 	// Replicas is the number of pods that there really were, if it is known.
 	Replicas replay.Trace
-	// Live means that it may have live floors. A ScaledObject has none.
+	// Live means that it may have live floors. A ScaledObject has none, and keeps its own
+	// stabilization window.
 	Live bool
 }
 
@@ -41,8 +42,8 @@ type Saving struct {
 	// Days is the number of days whose usage is known. The others do not count.
 	Days int
 	// Today is with the workload's own autoscaler, Floors with the floors of self-scaling, and
-	// Advised with the settings that it advises as well. Advised is equal to Today if the advice
-	// is to leave the workload as it is.
+	// Advised with the settings that it advises as well. Each day has the choice of the night
+	// before it, whatever the advice is in the end.
 	Today, Floors, Advised replay.Totals
 	// Tuned is with the best target and scale-down stabilization of the autoscaler alone.
 	Tuned replay.Totals
@@ -62,7 +63,7 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 		return nil, err
 	}
 	past := pastOf(w, to)
-	if shortFor(own) <= calm*len(own) {
+	if shortFor(own[:tuning.Days]) <= calm*tuning.Days {
 		past.ForecastEvery = time.Hour // floors hardly matter, so that fewer forecasts are enough
 	}
 	review := past.Review(from)
@@ -104,9 +105,6 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 	if out.Days == 0 {
 		return out, nil
 	}
-	if out.Advice.Leave() {
-		out.Advised = out.Today
-	}
 	if err := out.compare(w, review, judged); err != nil {
 		return nil, err
 	}
@@ -133,12 +131,11 @@ type walk struct {
 // installation.
 func pastOf(w *Workload, to time.Time) *tuning.Past {
 	past := &tuning.Past{
-		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live,
-		ForecastEvery: schemas.DefaultStep, PeakUtilization: 1, Weights: pretrained.Weights(),
+		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live, KeepsWindow: !w.Live,
+		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(),
 	}
-	for r, u := range w.Utilization {
-		past.PeakUtilization = max(past.PeakUtilization, u)
-		if trace := w.Demand[r]; len(trace.Values) > 0 && w.Requests[r] > 0 {
+	for r, trace := range w.Demand {
+		if len(trace.Values) > 0 && w.Requests[r] > 0 {
 			past.Series[r] = buckets(r, &trace, to)
 		}
 	}

@@ -158,7 +158,7 @@ func (way *Way) floors(w *Workload, start, end time.Time) []int32 {
 			for m := range ahead {
 				trace := w.Demand[schemas.CPU]
 				if v := trace.At(start.Add(time.Duration(i+m) * time.Minute)); !math.IsNaN(v) && w.Requests[schemas.CPU] > 0 {
-					out[i] = max(out[i], replicas.Ceil(v, w.Requests[schemas.CPU]))
+					out[i] = max(out[i], replicas.Ceil(v, w.Serves(schemas.CPU)))
 				}
 			}
 		}

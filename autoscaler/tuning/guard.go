@@ -1,8 +1,10 @@
 package tuning
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
@@ -35,9 +37,6 @@ func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error
 			week = append(week, &t)
 		}
 	}
-	if len(week) < Days {
-		return nil
-	}
 	for i := range set.Decisions {
 		d := &set.Decisions[i]
 		if c := table.Of(d.Component); c.Choice != nil {
@@ -56,29 +55,49 @@ func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error
 // harm is the number of further minutes with too few pods in a week that no saving makes up for.
 const harm = 10
 
-// guard makes a choice more careful if the component was worse off. Raised means that it had
-// another target than the user's own.
+// guard makes a choice more careful if the component was worse off. The newest day is the first.
+// Raised means that it has another target or window than the user's own. The floors answer only
+// for the days without those, and not after such a day on which they have paid.
 func guard(c *schemas.Choice, days []*daily.Balance, price Price, raised bool) {
-	var with, alone daily.Scaling
-	minutes := 0
-	for _, b := range days {
-		with.Short, with.Hours = with.Short+b.With.Short, with.Hours+b.With.Hours
-		alone.Short, alone.Hours = alone.Short+b.Alone.Short, alone.Hours+b.Alone.Hours
-		minutes += b.Minutes
-	}
-	if float64(minutes) < known*Days*24*60 {
-		return
-	}
-	cost := func(s daily.Scaling) float64 {
-		return s.Hours + float64(price)*alone.Hours/float64(minutes)*float64(s.Short)
-	}
-	if cost(with) <= cost(alone)*(1+margin) && with.Short <= alone.Short+harm {
-		return
-	}
-	c.Worse = fmt.Sprintf("in the last %d days, the component was short of pods for %d minutes and had %.0f replica-hours; with the autoscaler alone, it would have been %d minutes and %.0f replica-hours",
-		Days, with.Short, with.Hours, alone.Short, alone.Hours)
-	if c.Best = c.Floor; !raised {
-		c.Floor = schemas.Outcome{Target: c.Alone.Target, Short: c.Alone.Short, Hours: c.Alone.Hours}
+	plain := slices.DeleteFunc(slices.Clone(days), func(b *daily.Balance) bool { return b.Tuned })
+	tuned := slices.DeleteFunc(slices.Clone(days), func(b *daily.Balance) bool { return !b.Tuned })
+	if c.Worse = cmp.Or(sum(tuned).worse(price), sum(days).worse(price)); c.Worse != "" {
 		c.Best = c.Floor
 	}
+	if worse := sum(plain).worse(price); worse != "" && !raised && sum(plain[:1]).cost(price) >= 1 {
+		c.Worse, c.Floor, c.Best = worse, c.Alone, c.Alone
+	}
+}
+
+// total adds up the balances of some days.
+type total struct {
+	with, alone   daily.Scaling
+	days, minutes int
+}
+
+func sum(days []*daily.Balance) total {
+	t := total{days: len(days)}
+	for _, b := range days {
+		t.with.Short, t.with.Hours = t.with.Short+b.With.Short, t.with.Hours+b.With.Hours
+		t.alone.Short, t.alone.Hours = t.alone.Short+b.Alone.Short, t.alone.Hours+b.Alone.Hours
+		t.minutes += b.Minutes
+	}
+	return t
+}
+
+// cost returns the cost with self-scaling as a share of that with the autoscaler alone.
+func (t total) cost(price Price) float64 {
+	minute := t.alone.Hours / float64(t.minutes)
+	return price.of(t.with.Hours, 0, t.with.Short, minute) / price.of(t.alone.Hours, 0, t.alone.Short, minute)
+}
+
+// worse says how the component was worse off, or returns "". Harm counts at once, and the cost
+// after a week.
+func (t total) worse(price Price) string {
+	dearer := float64(t.minutes) >= known*Days*minutesADay && t.cost(price) > 1+margin
+	if !dearer && t.with.Short <= t.alone.Short+harm {
+		return ""
+	}
+	return fmt.Sprintf("on %d of the last %d days, the component was short of pods for %d minutes and had %.0f replica-hours; with the autoscaler alone, it would have been %d minutes and %.0f replica-hours",
+		t.days, Days, t.with.Short, t.with.Hours, t.alone.Short, t.alone.Hours)
 }

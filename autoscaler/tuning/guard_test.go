@@ -15,6 +15,8 @@ func TestWhoIsWorseOffGetsAMoreCarefulChoice(t *testing.T) {
 	balance := func(short, alone int, hours float64) *daily.Balance {
 		return &daily.Balance{Minutes: 1440, With: daily.Scaling{Short: short, Hours: hours}, Alone: daily.Scaling{Short: alone, Hours: 240}}
 	}
+	tuned := balance(9, 5, 240)
+	tuned.Tuned = true
 	for _, tt := range []struct {
 		name    string
 		balance *daily.Balance // of each day
@@ -29,7 +31,9 @@ func TestWhoIsWorseOffGetsAMoreCarefulChoice(t *testing.T) {
 		{"short for longer, although much cheaper", balance(2, 0, 200), 7, .8, .9, .7},
 		{"short for longer", balance(9, 5, 242), 7, 0, 0, .7},
 		{"as short, for more pods", balance(5, 5, 250), 7, 0, 0, .7},
-		{"worse off for six days", balance(9, 5, 250), 6, 0, .9, .8},
+		{"dearer for six days", balance(6, 5, 250), 6, 0, .9, .8},
+		{"harmed in two days", balance(11, 5, 240), 2, .8, .9, .7},
+		{"the floors, after days with another target", tuned, 7, 0, .9, .7},
 		{"unknown", nil, 7, 0, .9, .8},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -21,12 +21,20 @@ func mayFollow(p *schemas.Policy, requests schemas.Requests) bool {
 
 // Prepare applies a choice to a candidate: see [Apply]. If the choice counts on live floors, it allows
 // them. If there can be none, for example because the controller may be dead, the candidate gets the
-// fallback of the choice and the user's own target.
+// fallback of the choice and the user's own target. It keeps that target after a plateau, too. A
+// choice does not count for an autoscaler with a custom metric, which no replay knows.
 func Prepare(k *framework.Candidate, c *schemas.Choice) {
+	if c == nil || k.Requests[schemas.Custom] > 0 {
+		return
+	}
+	if k.Plateau != nil || c.Best.Target != c.Floor.Target && !reachable(k, c) {
+		own := *c
+		own.Best, c = c.Floor, &own
+	}
 	p := k.Policy
 	if price := Price(Apply(&p, c).LivePrice); price > 0 {
 		if cpu := k.Series[schemas.CPU]; k.Moves && mayFollow(&p, k.Requests) && cpu != nil && k.Now.Sub(cpu.End()) < 2*schemas.DefaultStep {
-			k.Live = live.Allow(cpu, price.inPods(&c.Alone), k.Requests[schemas.CPU]*p.PeakUtilization, min(p.MaxReplicas, k.Room()))
+			k.Live = live.Allow(cpu, price.inPods(&c.Alone), k.Requests[schemas.CPU]*p.Capacity(schemas.CPU).Share, p.MaxReplicas)
 		}
 		if k.Live == nil {
 			p = k.Policy
@@ -34,6 +42,14 @@ func Prepare(k *framework.Candidate, c *schemas.Choice) {
 		}
 	}
 	k.Policy = p
+}
+
+// reachable reports whether the advised target still fits a candidate, whose own target and
+// request may have changed since the choice.
+func reachable(k *framework.Candidate, c *schemas.Choice) bool {
+	p := &k.Policy
+	return p.CPUUtilization < c.Best.Target && c.Best.Target <= highestTarget(p.CPUUtilization, p.MaxTarget, p.StatesCapacity()) &&
+		c.Best.Target < p.Capacity(schemas.CPU).Share && c.Best.Target*k.Requests[schemas.CPU] < c.Reached.Cores
 }
 
 // careful is the factor on the price for live floors that are somewhat higher.
@@ -60,7 +76,7 @@ func liveLadder(price Price) []setting {
 // follows reports whether the component may have live floors.
 func (p *Past) follows() bool {
 	w := &p.Workload
-	return p.Live && p.Series[schemas.CPU] != nil && w.Utilization[schemas.CPU] > 0 && w.StartUp <= live.MaxLeadTime
+	return p.Live && p.Series[schemas.CPU] != nil && w.Utilization[schemas.CPU] > 0 && p.lead() <= live.MaxLeadTime
 }
 
 // inPods returns a price in minutes of one pod. Alone is the week under the autoscaler alone.
@@ -92,10 +108,10 @@ func (r *Review) look() []sight {
 		seen := r.seen(m)
 		if since := seen.Sub(series.Start); since%renew == 0 {
 			past := series.Slice(0, int(since/series.Step))
-			allowed = live.Allow(&past, 0, w.Requests[schemas.CPU]*p.PeakUtilization, w.MaxReplicas)
+			allowed = live.Allow(&past, 0, w.Within(schemas.CPU, p.capacity(schemas.CPU)), w.MaxReplicas)
 		}
 		if n := int(seen.Sub(trace.Start)/time.Minute) + 1; allowed != nil && 0 < n && n <= len(trace.Values) {
-			out[m] = sight{allowed, live.Look(&allowed.Rhythm, w.StartUp, trace.Values[:n], seen)}
+			out[m] = sight{allowed, live.Look(&allowed.Rhythm, p.lead(), trace.Values[:n], seen)}
 		}
 	}
 	return out

@@ -44,6 +44,7 @@ type made struct {
 	forecasts []*schemas.Forecast
 	floors    map[float64][]int32
 	sights    []sight
+	perPod    []float64 // cores, in each minute
 }
 
 // Review returns a review of the days from the beginning of a UTC day to the end of what is
@@ -131,7 +132,7 @@ func (r *Review) outcome(s setting, end time.Time) (schemas.Outcome, error) {
 	}
 	return schemas.Outcome{
 		Quantile: s.quantile, LivePrice: float64(s.live), Target: s.target, StabilizationSeconds: int32(s.stabilization / time.Second),
-		Short: sum.UnderProvisionedMinutes, Hot: sum.HotMinutes, Hours: sum.ReplicaHours(),
+		Short: sum.UnderProvisionedMinutes, Hot: sum.HotMinutes, Hours: sum.ReplicaHours(), Starts: sum.Starts,
 	}, nil
 }
 
@@ -154,9 +155,9 @@ func (r *Review) floorsAt(level float64) []int32 {
 	newest := map[schemas.Resource]*schemas.Forecast{}
 	perPod := map[schemas.Resource]float64{}
 	for resource, s := range p.Series {
-		perPod[resource] = p.Workload.Requests[resource] * p.PeakUtilization
+		perPod[resource] = p.Workload.Within(resource, p.capacity(resource))
 		if _, ok := network.Peaks(s); !ok {
-			perPod[resource] = p.Workload.Requests[resource] * cmp.Or(p.Workload.Utilization[resource], p.PeakUtilization)
+			perPod[resource] = p.Workload.Within(resource, cmp.Or(p.Workload.Utilization[resource], p.capacity(resource)))
 		}
 	}
 	next, floor := 0, int32(0)
@@ -168,7 +169,7 @@ func (r *Review) floorsAt(level float64) []int32 {
 			}
 			floor = 0
 			for resource, f := range newest {
-				if peak, _, _, ok := f.PeakWithin(level, now, now.Add(replicas.Covered(p.Workload.StartUp))); ok {
+				if peak, _, _, ok := f.PeakWithin(level, now, now.Add(replicas.Covered(p.lead()))); ok && perPod[resource] > 0 {
 					floor = max(floor, replicas.Ceil(peak, perPod[resource]))
 				}
 			}
@@ -182,9 +183,9 @@ func (r *Review) floorsAt(level float64) []int32 {
 // of peaks or, where the peaks are hardly above the means, those of means.
 func (r *Review) forecast() []*schemas.Forecast {
 	p := r.past
-	out := []*schemas.Forecast{}
+	out, memory := []*schemas.Forecast{}, p.Workload.Memory
 	for resource, s := range p.Series {
-		if p.Workload.Requests[resource] == 0 {
+		if p.Workload.Requests[resource] == 0 || resource == schemas.Memory && memory != nil {
 			continue
 		}
 		served, ok := network.Peaks(s)
@@ -201,18 +202,19 @@ func (r *Review) forecast() []*schemas.Forecast {
 				continue
 			}
 			past := served.Slice(0, steps)
-			var f *schemas.Forecast
-			if resource == schemas.Memory && p.Workload.Utilization[resource] == 0 {
-				f, ok = unchanged(&past)
-			} else {
-				if record == nil || at.Sub(r.start)%(recordEvery*p.each()) == 0 {
-					record = hedge.Record(&past, period, network.PeakHorizon, p.Weights)
-				}
-				f, ok = forecast(&past, period, record, p.Weights)
+			if record == nil || at.Sub(r.start)%(recordEvery*p.each()) == 0 {
+				record = hedge.Record(&past, period, network.PeakHorizon, p.Weights)
 			}
-			if ok {
-				f.Resource, f.Peaks = resource, f.Values
-				out = append(out, f)
+			f, ok := forecast(&past, period, record, p.Weights)
+			if !ok {
+				continue
+			}
+			f.Resource, f.Peaks = resource, f.Values
+			out = append(out, f)
+			if memory != nil && !p.Workload.MemoryBlocks() {
+				if work := replicas.MemoryOfWork(memory, f, p.Workload.Requests[schemas.Memory]); work != nil {
+					out = append(out, work)
+				}
 			}
 		}
 	}
@@ -223,20 +225,6 @@ func (r *Review) forecast() []*schemas.Forecast {
 // recordEvery is the number of forecasts after which the forecasters are compared again: a day of
 // quarter hours.
 const recordEvery = 96
-
-// unchanged returns the forecast that the usage stays as it is. For a choice, that is good enough for
-// memory that the autoscaler does not look at, which changes slowly.
-func unchanged(past *schemas.Series) (*schemas.Forecast, bool) {
-	last := past.LastValid()
-	if last < 0 {
-		return nil, false
-	}
-	f := schemas.NewForecast(past, network.PeakHorizon, []float64{.5})
-	for i := range f.Values {
-		f.Values[i] = past.Mean[last]
-	}
-	return f, true
-}
 
 // forecast returns the forecast of the mixture or, like the default profile, that of the next
 // simpler forecaster that has one.

@@ -1,7 +1,6 @@
 package tuning
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/forecast/pretrained"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -33,29 +31,14 @@ func Extend(ctx context.Context, store *artifact.Store, table *daily.Table) erro
 	if err != nil {
 		return fmt.Errorf("read the decisions: %w", err)
 	}
-	choices, err := Chosen(ctx, store, set.Decisions, table.Day.Add(day))
-	for id, c := range choices {
-		i, ok := slices.BinarySearchFunc(table.Components, id, func(x daily.Component, id schemas.ComponentID) int { return x.ID.Compare(id) })
-		if !ok {
-			table.Components = slices.Insert(table.Components, i, daily.Component{ID: id})
-		}
-		table.Components[i].Choice = &c
-	}
-	return err
+	return extend(ctx, store, set.Decisions, table)
 }
 
 // Newest returns the choices of the newest daily table. There are none if it is older than
 // two days.
 func Newest(ctx context.Context, store *artifact.Store, now time.Time) (map[schemas.ComponentID]*schemas.Choice, error) {
-	head, err := store.Latest(ctx, schemas.DailyHead)
-	if errors.Is(err, artifact.ErrNotFound) || err == nil && now.Sub(head.Manifest.To) > 2*day {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	table, err := daily.Read(ctx, store, head)
-	if err != nil {
+	table, err := NewestTable(ctx, store, now)
+	if err != nil || len(table.Components) == 0 {
 		return nil, err
 	}
 	out := map[schemas.ComponentID]*schemas.Choice{}
@@ -65,128 +48,148 @@ func Newest(ctx context.Context, store *artifact.Store, now time.Time) (map[sche
 	return out, nil
 }
 
+// NewestTable returns the table that [Newest] reads, or an empty one.
+func NewestTable(ctx context.Context, store *artifact.Store, now time.Time) (daily.Table, error) {
+	head, err := store.Latest(ctx, schemas.DailyHead)
+	if errors.Is(err, artifact.ErrNotFound) || err == nil && now.Sub(head.Manifest.To) > 2*day {
+		return daily.Table{}, nil
+	}
+	if err != nil {
+		return daily.Table{}, err
+	}
+	return daily.Read(ctx, store, head)
+}
+
 // Chosen returns the best way to scale each component that a decision is about, from what the
-// store knows up to end, the end of a UTC day. A component that may sleep, or of which less
+// store knows up to end, the end of a UTC day. A component that cannot be replayed, or of which less
 // than a week is known by the minute, is absent. The policy is that of the decision. If ctx
 // ends, Chosen returns the choices that it has made, and an error.
 //
 // The network that ships with the program forecasts, because one that was trained since has
 // seen the days that are replayed.
 func Chosen(ctx context.Context, store *artifact.Store, decisions []schemas.Decision, end time.Time) (map[schemas.ComponentID]schemas.Choice, error) {
+	table := daily.Table{Day: end.Add(-day)}
+	err := extend(ctx, store, decisions, &table)
+	out := map[schemas.ComponentID]schemas.Choice{}
+	for _, c := range table.Components {
+		if c.Choice != nil {
+			out[c.ID] = *c.Choice
+		}
+	}
+	return out, err
+}
+
+func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Decision, table *daily.Table) error {
+	end := table.Day.Add(day)
 	snapshot, err := samples.New(store, samples.Options{}).Snapshot(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	before, err := Newest(ctx, store, end)
 	if schemas.CodeOf(err) == schemas.CodeUnavailable {
-		return nil, err
+		return err
 	}
-	out := map[schemas.ComponentID]schemas.Choice{}
 	policies := map[schemas.ComponentID]*schemas.Policy{}
 	var ids []schemas.ComponentID // decisions are in the order of components
 	for i := range decisions {
 		if d := &decisions[i]; d.Policy.Mode != schemas.Off && d.Policy.MinReplicas > 0 && d.Formula != schemas.FormulaClassic {
 			ids = append(ids, d.Component)
 			policies[d.Component] = &d.Policy
+			if d.Plateau != nil { // what its pods have reached earlier no longer counts
+				delete(before, d.Component)
+			}
 		}
 	}
-	for len(ids) > 0 {
-		some := ids[:min(atOnce, len(ids))]
-		ids = ids[len(some):]
-		minutes, err := snapshot.Minutes(ctx, some, end.Add(-Days*day), end)
+	for some := range slices.Chunk(ids, atOnce) {
+		weeks, err := measuredIn(ctx, snapshot, some, end.Add(-Days*day), end)
 		if err != nil {
-			return nil, fmt.Errorf("read the usage by the minute: %w", err)
+			return err
 		}
-		if len(minutes) == 0 {
+		if len(weeks) == 0 {
 			continue
 		}
 		histories, err := snapshot.Histories(ctx, some, end.Add(-schemas.DefaultHistoryDays*day), end)
 		if err != nil {
-			return nil, fmt.Errorf("read the histories: %w", err)
-		}
-		// The newest setup has the behavior of the autoscaler.
-		scaled, err := snapshot.Scaled(ctx, some, end.Add(-time.Hour), end)
-		if err != nil {
-			return nil, fmt.Errorf("read the setups: %w", err)
-		}
-		setups := map[schemas.ComponentID]*schemas.Setup{}
-		for i := range scaled {
-			setups[scaled[i].Component] = scaled[i].Setup()
-		}
-		byID := map[schemas.ComponentID]*schemas.History{}
-		for i := range histories {
-			byID[histories[i].Component] = &histories[i]
+			return fmt.Errorf("read the histories: %w", err)
 		}
 		// All processors take part. If ctx ends, the remaining components are skipped.
 		var group errgroup.Group
 		group.SetLimit(runtime.GOMAXPROCS(0))
-		chosen := make([]*schemas.Choice, len(minutes))
-		for i := range minutes {
+		chosen, refused := make([]*schemas.Choice, len(some)), make([]error, len(some))
+		for i, id := range some {
 			group.Go(func() error {
-				if ctx.Err() != nil {
-					return nil
-				}
-				id := minutes[i].Component
-				c, ok, err := choose(policies[id], byID[id], &minutes[i], setups[id], before[id], end)
-				if err != nil {
-					return fmt.Errorf("replay %s: %w", id, err)
-				}
-				if ok {
-					chosen[i] = &c
+				if ctx.Err() == nil && weeks[id] != nil {
+					chosen[i], refused[i] = choose(policies[id], &histories[i], weeks[id], before[id], end)
 				}
 				return nil
 			})
 		}
-		if err := group.Wait(); err != nil {
-			return nil, err
-		}
-		for i, c := range chosen {
-			if c != nil {
-				out[minutes[i].Component] = *c
+		_ = group.Wait() // an error concerns its component only
+		for i, id := range some {
+			if refused[i] != nil {
+				table.Of(id).NotReplayed = refused[i].Error()
+			} else if chosen[i] != nil {
+				table.Of(id).Choice = chosen[i]
 			}
 		}
 		if err := ctx.Err(); err != nil {
-			return out, schemas.WithCode(schemas.CodeUnavailable, err)
+			return schemas.WithCode(schemas.CodeUnavailable, err)
+		}
+	}
+	return nil
+}
+
+// measured is what a store knows of a component by the minute.
+type measured struct {
+	samples.Minutes
+	scaled samples.Scaled
+}
+
+// measuredIn returns that of some components, which must be sorted. Those without readings are absent.
+func measuredIn(ctx context.Context, s *samples.Snapshot, ids []schemas.ComponentID, from, to time.Time) (map[schemas.ComponentID]*measured, error) {
+	minutes, err := s.Minutes(ctx, ids, from, to)
+	if err != nil {
+		return nil, fmt.Errorf("read the usage by the minute: %w", err)
+	}
+	scaled, err := s.Scaled(ctx, ids, from, to)
+	if err != nil {
+		return nil, fmt.Errorf("read how components were scaled: %w", err)
+	}
+	out := map[schemas.ComponentID]*measured{}
+	for _, m := range minutes {
+		out[m.Component] = &measured{Minutes: m}
+	}
+	for _, x := range scaled {
+		if m := out[x.Component]; m != nil {
+			m.scaled = x
 		}
 	}
 	return out, nil
 }
 
-// choose makes the choice for one component. Its setup and the choice of the day before may be
-// nil.
-func choose(p *schemas.Policy, h *schemas.History, m *samples.Minutes, setup *schemas.Setup, before *schemas.Choice, end time.Time) (schemas.Choice, bool, error) {
-	if h == nil {
-		return schemas.Choice{}, false, nil
-	}
-	start := end.Add(-Days * day)
-	past := Past{
-		Workload: replay.Workload{
-			Demand:      map[schemas.Resource]replay.Trace{schemas.CPU: {Start: start, Values: m.CPU}, schemas.Memory: {Start: start, Values: m.Memory}},
-			Requests:    schemas.Requests{},
-			Utilization: map[schemas.Resource]float64{},
-			MinReplicas: p.MinReplicas, MaxReplicas: p.MaxReplicas, StartUp: p.LeadTime,
-		},
-		Series: map[schemas.Resource]*schemas.Series{}, End: end, PeakUtilization: p.PeakUtilization,
-		Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before, Live: mayFollow(p, h.Requests),
-	}
+// choose makes the choice for one component, nil if too little is known. The choice of the day
+// before may be nil.
+func choose(p *schemas.Policy, h *schemas.History, week *measured, before *schemas.Choice, end time.Time) (*schemas.Choice, error) {
+	described, setup := replay.SetupOf(p, h.Requests), week.scaled.Setup()
 	if setup != nil {
-		var err error
-		if past.Workload.Behavior, err = replay.ParseBehavior(setup.Behavior, hpa.DefaultConfig()); err != nil {
-			return schemas.Choice{}, false, err
-		}
+		*described = *setup
+		described.MinReplicas, described.MaxReplicas = p.MinReplicas, p.MaxReplicas // those of the floors
 	}
-	for _, r := range schemas.PodResources() {
-		request := h.Requests[r]
-		if !(request > 0) || h.Series[r] == nil {
-			continue
-		}
-		past.Workload.Requests[r], past.Series[r] = request, h.Series[r]
-		// An autoscaler without a target for memory does not look at memory.
-		if from := p.UtilizationFrom(r, schemas.Mean); r == schemas.CPU || from != schemas.FromDefault {
-			past.Workload.Utilization[r] = p.Utilization(r)
-		}
+	w, err := replay.Describe(described, *p, replay.Usage{
+		Start: end.Add(-Days * day), CPU: week.CPU, Memory: week.Memory, Pods: replay.Counts(week.scaled.Pods), Ready: replay.Counts(week.scaled.Ready),
+	})
+	if err != nil {
+		return nil, err
 	}
-	return past.Choose(PriceOf(p.Protection))
+	past := Past{
+		Workload: *w, Series: h.Series, End: end, LeadTime: p.LeadTime, Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before,
+		Live: mayFollow(p, h.Requests), KeepsWindow: !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),
+	}
+	c, ok, err := past.Choose(PriceOf(p.Protection))
+	if !ok {
+		return nil, err
+	}
+	return &c, nil
 }
 
 // PriceOf returns the price that a policy names.
@@ -211,7 +214,7 @@ func Apply(p *schemas.Policy, c *schemas.Choice) schemas.Outcome {
 		return schemas.Outcome{}
 	}
 	p.Quantile, p.QuantileFrom, p.Choice = c.Floor.Quantile, schemas.FromReplay, c
-	if !c.Tunes() || c.Best.Target > max(c.Floor.Target, cmp.Or(p.MaxTarget, schemas.DefaultMaxTarget)) || !setsTarget(p) {
+	if !c.Tunes() || c.Best.Target > highestTarget(c.Floor.Target, p.MaxTarget, p.StatesCapacity()) || !setsTarget(p) {
 		return c.Floor
 	}
 	if p.Quantile = c.Best.Quantile; c.Best.Target != c.Floor.Target {

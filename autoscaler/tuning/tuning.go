@@ -2,7 +2,7 @@
 // floor covers, the price of its live floors, and the target utilization of its autoscaler.
 //
 // [Past.Choose] replays the last week with each of a few settings. The best one has the
-// lowest cost: the replicas, and a [Price] for each minute with too few pods. A setting
+// lowest cost: the replicas, their starts, and a [Price] for each minute with too few pods. A setting
 // under which the component is short for longer than with the autoscaler alone is never
 // chosen.
 package tuning
@@ -34,18 +34,18 @@ const Days = 7
 // Cost returns what the replayed days cost in replica-hours, with the price of the minutes with
 // too few pods. Alone is the outcome of the autoscaler alone.
 func (p Price) Cost(o, alone *schemas.Outcome) float64 {
-	return p.of(o.Hours, o.Short, alone.Hours/(Days*minutesADay))
+	return p.of(o.Hours, o.Starts, o.Short, alone.Hours/(Days*minutesADay))
 }
 
 // CostOf is [Price.Cost] for the totals of any number of days.
 func (p Price) CostOf(t, alone *replay.Totals) float64 {
-	return p.of(t.ReplicaHours(), t.UnderProvisionedMinutes, alone.ReplicaHours()/float64(alone.Minutes))
+	return p.of(t.ReplicaHours(), t.Starts, t.UnderProvisionedMinutes, alone.ReplicaHours()/float64(alone.Minutes))
 }
 
-// of returns the cost of replica-hours and of short minutes. A minute is the replica-hours of the
+// of returns the cost of replica-hours, pod starts and short minutes. A minute is the replica-hours of the
 // autoscaler alone in one minute.
-func (p Price) of(hours float64, short int, minute float64) float64 {
-	return hours + float64(p)*minute*float64(short)
+func (p Price) of(hours float64, starts, short int, minute float64) float64 {
+	return hours + startPrice.Hours()*float64(starts) + float64(p)*minute*float64(short)
 }
 
 const (
@@ -61,10 +61,11 @@ const (
 	// for more pods.
 	calm = 5
 	// hot is the number of minutes in a week in which pods may use more than 90 % of their
-	// request: 2 %.
+	// capacity: 2 %.
 	hot = Days * minutesADay / 50
-	// maxTarget is the highest target that is tried. Above it, pods run hot.
-	maxTarget = .8
+	// startPrice is what the start of a pod costs besides its time, as time of that pod: it pulls
+	// an image, fills caches and opens connections.
+	startPrice = 2 * time.Minute
 	// known is the least share of the minutes whose demand must be known.
 	known = .9
 	// delay is the time between the end of the data of a forecast and the floor.
@@ -76,9 +77,6 @@ const (
 
 // quantiles are the levels that are tried. Between them, the outcome hardly differs.
 var quantiles = []float64{.75, .9, .95, .99}
-
-// targets are the targets that are tried if they are above the user's own.
-var targets = []float64{.6, .7, .8, .9}
 
 // stabilizations are the windows of the way down that are tried. 0 is the autoscaler's own.
 var stabilizations = []time.Duration{0, time.Minute, 15 * time.Minute, 30 * time.Minute}
@@ -95,12 +93,18 @@ type Past struct {
 	End time.Time
 	// ForecastEvery is the time between two forecasts. 0 means as few as a choice needs.
 	ForecastEvery time.Duration
-	// PeakUtilization is the share of a request that may be in use at a peak.
+	// PeakUtilization is the share of a request that may be in use at a peak, for a workload
+	// without a capacity.
 	PeakUtilization float64
 	// MaxTarget is the highest target of the autoscaler that may be advised: 80 % where it is 0.
 	MaxTarget float64
 	// Live means that the controller may compute live floors for the component, see package live.
 	Live bool
+	// LeadTime is the time by which floors are early. 0 means the time that pods need to start.
+	LeadTime time.Duration
+	// KeepsWindow means that self-scaling cannot set the stabilization window and give it back. One
+	// that is safe only under floors is then never chosen.
+	KeepsWindow bool
 	// Before is the choice of the day before, or nil.
 	Before *schemas.Choice
 	// Weights are those of the network that forecasts.
@@ -185,7 +189,10 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 			c.Floor = fallback
 		}
 	}
-	others := r.past.others(own)
+	if c.Reached, err = r.reached(end, before); err != nil {
+		return c, err
+	}
+	others := r.past.others(own, c.Reached.Cores)
 	if c.Best, err = s.best(c.Floor, others); err != nil || before == nil {
 		return c, err
 	}
@@ -204,18 +211,19 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 	return c, nil
 }
 
-// others returns the settings of the autoscaler that may be advised besides the user's own.
-func (p *Past) others(own setting) []setting {
+// others returns the settings of the autoscaler that may be advised besides the user's own, if
+// pods have reached so many cores.
+func (p *Past) others(own setting, reached float64) []setting {
 	if own.target == 0 {
 		return nil // a target would be a new metric for the autoscaler
 	}
 	var out []setting
 	// The highest target is mostly the cheapest one. After it, the search gives up on others early.
-	for _, target := range slices.Backward(append([]float64{own.target}, targets...)) {
-		if target != own.target && (target < own.target || target > cmp.Or(p.MaxTarget, maxTarget)) {
-			continue
-		}
+	for _, target := range append(p.targets(own.target, reached), own.target) {
 		for _, window := range stabilizations {
+			if p.KeepsWindow && schemas.NeedsFloors(int32(window/time.Second)) {
+				continue
+			}
 			if s := (setting{target: target, stabilization: window}); s != own && !slices.Contains(out, s) {
 				out = append(out, s)
 			}
@@ -311,4 +319,12 @@ func (p *Past) each() time.Duration {
 		return cmp.Or(p.ForecastEvery, 3*hourly) // live floors know what has happened since
 	}
 	return cmp.Or(p.ForecastEvery, hourly)
+}
+
+// lead returns the time by which floors are early.
+func (p *Past) lead() time.Duration { return cmp.Or(p.LeadTime, p.Workload.StartUp) }
+
+// capacity returns the share of its request that a pod serves.
+func (p *Past) capacity(r schemas.Resource) float64 {
+	return cmp.Or(p.Workload.Capacity[r].Share, p.PeakUtilization, 1)
 }

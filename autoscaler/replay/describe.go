@@ -1,0 +1,144 @@
+package replay
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/hpa"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Usage is what was measured of a workload, with a value for each minute from Start on. An unknown
+// value is NaN, and a slice is nil where all are.
+type Usage struct {
+	Start time.Time
+	// CPU is the demand, see [schemas.CPUReading]. Memory is the total of all pods.
+	CPU, Memory []float64
+	// Pods counts all pods, and Ready those that are.
+	Pods, Ready []float64
+}
+
+// Counts returns numbers of pods for a [Usage]. An unknown one is negative.
+func Counts(pods []int32) []float64 {
+	out := slices.Grow([]float64(nil), len(pods))
+	for _, n := range pods {
+		if n < 0 {
+			out = append(out, math.NaN())
+		} else {
+			out = append(out, float64(n))
+		}
+	}
+	return out
+}
+
+// SetupOf returns the autoscaler that a policy describes, for a component whose own one was not
+// recorded.
+func SetupOf(p *schemas.Policy, requests schemas.Requests) *schemas.Setup {
+	s := &schemas.Setup{
+		MinReplicas: p.MinReplicas, MaxReplicas: p.MaxReplicas, Requests: requests, CPULimit: p.CPULimit * requests[schemas.CPU],
+		Utilization: map[schemas.Resource]float64{}, Others: requests[schemas.Custom] > 0,
+	}
+	for _, r := range schemas.PodResources() {
+		if requests[r] > 0 && (r == schemas.CPU || p.Names(r)) {
+			s.Utilization[r] = p.Utilization(r)
+		}
+	}
+	return s
+}
+
+// Describe returns a workload under the user's own autoscaler, as all replays see it. The policy
+// may state a capacity, and has the time to start where none was measured. An error says why the
+// workload cannot be replayed, and concerns no other one.
+func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
+	refuse := func(format string, args ...any) (*Workload, error) {
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, format, args...)
+	}
+	switch {
+	case s.Others:
+		return refuse("it also scales on other metrics")
+	case s.MinReplicas < 1:
+		return refuse("it may scale to 0")
+	case len(s.Utilization) == 0:
+		return refuse("its autoscaler scales on neither CPU nor memory")
+	}
+	w := &Workload{
+		Demand: map[schemas.Resource]Trace{}, Requests: schemas.Requests{}, Utilization: map[schemas.Resource]float64{}, Capacity: map[schemas.Resource]schemas.Capacity{},
+		MinReplicas: s.MinReplicas, MaxReplicas: s.MaxReplicas, StartUp: cmp.Or(time.Duration(s.StartUp), p.LeadTime),
+		CPULimit: s.CPULimit, Serving: Trace{u.Start, u.Ready},
+	}
+	if u.Ready == nil {
+		w.Serving.Values = u.Pods
+	}
+	p.LimitCPU(s.CPULimit, s.Requests[schemas.CPU])
+	for _, r := range schemas.PodResources() {
+		values, share := u.CPU, &p.CPUUtilization
+		if r == schemas.Memory {
+			values, share = u.Memory, &p.MemoryUtilization
+		}
+		target, scales := s.Utilization[r]
+		switch {
+		case scales && !(s.Requests[r] > 0):
+			return refuse("its pods have no %s request", r)
+		case scales && values == nil:
+			return refuse("its %s usage is not known", r)
+		case !(s.Requests[r] > 0), values == nil, r == schemas.Memory && !scales && !p.Names(r):
+			continue
+		case scales && p.CreateHPA && !p.Names(r): // the recorded target is our own output
+			w.Utilization[r] = *share
+		case scales:
+			if w.Utilization[r] = target; p.UtilizationFrom(r, schemas.Mean) != schemas.FromPolicy {
+				*share = target
+			}
+		}
+		if r == schemas.Memory {
+			w.Memory, values = ofWork(&u, target*s.Requests[r])
+		}
+		w.Requests[r], w.Capacity[r], w.Demand[r] = s.Requests[r], p.Capacity(r), Trace{u.Start, values}
+	}
+	var err error
+	if w.Behavior, err = ParseBehavior(s.Behavior, hpa.DefaultConfig()); err != nil {
+		return nil, err
+	}
+	if err := w.Validate(); err != nil {
+		return nil, err
+	}
+	return w, nil
+}
+
+// ofWork returns what pods hold by themselves, and the memory that is spread over them. If the
+// pods are never known, all of it is spread. So it is if they stay at the target of the autoscaler,
+// in bytes, although their number falls: it follows something else than the CPU, and gets no floor.
+func ofWork(u *Usage, target float64) (*schemas.PodMemory, []float64) {
+	m := replicas.FitMemory(u.CPU, u.Memory, u.Pods)
+	if m == nil {
+		return nil, u.Memory
+	}
+	if target > 0 && replicas.Blocks(m, target) && falls(u.Pods) {
+		return &schemas.PodMemory{}, u.Memory
+	}
+	out := make([]float64, len(u.Memory))
+	for i, v := range u.Memory {
+		if math.IsNaN(v) {
+			out[i] = v
+		} else if m.PerCore > 0 {
+			out[i] = m.PerCore * u.CPU[i]
+		}
+	}
+	return m, out
+}
+
+// falls reports whether the number of pods is often far below an earlier one.
+func falls(pods []float64) bool {
+	highest, low, known := 0., 0, 0
+	for _, n := range pods {
+		if n > 0 {
+			if highest, known = max(highest, n), known+1; 3*n < 2*highest {
+				low++
+			}
+		}
+	}
+	return 10*low > known
+}

@@ -1,0 +1,98 @@
+package tuning
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/hpa"
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// A replay believes that a pod can use any share of its request. One that has a single thread
+// cannot, and an autoscaler whose target it never exceeds never adds a pod. So a target is only
+// tried below what pods were seen to use.
+
+const (
+	// sightings is the number of minutes in a week in which pods must have had a usage. A single
+	// reading may be wrong.
+	sightings = 3
+	// remembered is the time for which that counts. Floors keep pods from showing it again.
+	remembered = 28 * day
+)
+
+// highestTarget returns the highest target that may replace the user's own.
+func highestTarget(own, maxTarget float64, stated bool) float64 {
+	most := cmp.Or(maxTarget, schemas.DefaultMaxTarget)
+	if !stated {
+		most = min(most, schemas.HighestTarget(own))
+	}
+	return max(own, most)
+}
+
+// targets returns the targets above the user's own that are tried, the highest first, if pods have
+// reached so many cores.
+func (p *Past) targets(own, reached float64) []float64 {
+	w, config := &p.Workload, hpa.DefaultConfig()
+	capacity := w.Capacity[schemas.CPU]
+	stated := capacity.From == schemas.FromPolicy
+	whole, shares, wanted := schemas.HighestTarget(own), []float64{1, 15. / 16}, 1
+	if stated {
+		whole, shares, wanted = capacity.Share, []float64{.9, .8, .75, .7, .6}, 3
+	}
+	var out []float64
+	for _, share := range shares {
+		target := math.Round(100*whole*share) / 100
+		seen := reached > target*(1+config.UpTolerance(w.Behavior))*w.Requests[schemas.CPU]
+		if seen && own < target && target <= highestTarget(own, p.MaxTarget, stated) && len(out) < wanted {
+			out = append(out, target)
+		}
+	}
+	return out
+}
+
+// reached returns the highest usage of a pod in the week before an end, or an earlier one that
+// still counts. Before is the choice of the day before, or nil.
+func (r *Review) reached(end time.Time, before *schemas.Choice) (schemas.Level, error) {
+	if r.made.perPod == nil {
+		if err := r.measure(); err != nil {
+			return schemas.Level{}, err
+		}
+	}
+	var highest [sightings]float64 // ascending
+	last := int(end.Sub(r.start) / time.Minute)
+	for _, v := range r.made.perPod[last-Days*minutesADay : last] {
+		if v > highest[0] {
+			highest[0] = v
+			slices.Sort(highest[:])
+		}
+	}
+	level := schemas.Level{Cores: highest[0], At: end}
+	if before != nil && before.Reached.Cores > level.Cores && end.Sub(before.Reached.At) < remembered {
+		level = before.Reached
+	}
+	if limit := r.past.Workload.CPULimit; limit > 0 {
+		level.Cores = min(level.Cores, limit)
+	}
+	return level, nil
+}
+
+// measure finds the cores of one pod in each minute. If the real pods are never known, those of the
+// replayed autoscaler stand for them.
+func (r *Review) measure() error {
+	w := &r.past.Workload
+	if !slices.ContainsFunc(w.Serving.Values, func(n float64) bool { return n > 0 }) {
+		return r.run(r.past.own(), func(m *replay.Minute) { r.made.perPod = append(r.made.perPod, m.CPU/float64(max(1, m.Ready))) })
+	}
+	cpu := w.Demand[schemas.CPU]
+	r.made.perPod = make([]float64, r.days*minutesADay)
+	for m := range r.made.perPod {
+		at := r.start.Add(time.Duration(m) * time.Minute)
+		if n := w.Serving.At(at); n > 0 {
+			r.made.perPod[m] = cpu.At(at) / n
+		}
+	}
+	return nil
+}
