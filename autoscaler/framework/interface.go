@@ -153,6 +153,8 @@ type Candidate struct {
 	// Pods has the number of pods in each bucket of the measured series, NaN where it is not
 	// known. It is nil where it never is.
 	Pods []float64
+	// NotReplayed says why the component gets no nightly choice. It may be empty.
+	NotReplayed string
 	// Plateau is that of the decision: see [schemas.Decision].
 	Plateau *schemas.Level
 	// Target is the workload of the component. It is nil if there is no cluster.

@@ -108,12 +108,38 @@ func LimitMoves(d *schemas.Decision, before int32) {
 	}
 }
 
-// limitLive limits the live floors of a decision: what keeps its floor down keeps them down, too.
-func limitLive(d *schemas.Decision, most int32) {
+// Top returns the highest floor that a decision allows: its own, a move or a live floor.
+func Top(d *schemas.Decision) int32 {
+	top := d.MinReplicas
+	for _, m := range d.Moves {
+		top = max(top, m.MinReplicas)
+	}
 	if d.Live != nil {
-		live := *d.Live
-		live.MaxReplicas = min(live.MaxReplicas, most)
-		d.Live = &live
+		top = max(top, d.Live.MaxReplicas)
+	}
+	return top
+}
+
+// Cap limits the moves and the live floors of a decision.
+func Cap(d *schemas.Decision, most int32) {
+	for i := range d.Moves {
+		d.Moves[i].MinReplicas = min(d.Moves[i].MinReplicas, most)
+	}
+	limitLive(d, most)
+}
+
+// limitLive limits the live floors of a decision: what keeps its floor down keeps them down, too.
+// A raised target and a short window count on them. Both are given back if the live floors no longer
+// reach the peak of the last day.
+func limitLive(d *schemas.Decision, most int32) {
+	if d.Live == nil || d.Live.MaxReplicas <= most {
+		return
+	}
+	live, p := *d.Live, &d.Policy
+	live.MaxReplicas, d.Live = most, &live
+	if (p.TunedTarget > 0 || p.TunedWindow > 0) && float64(most)*live.PerPod < float64(live.Rhythm.DayPeak) {
+		p.TunedTarget, p.TunedWindow = 0, 0
+		d.Replay = fmt.Sprintf("The autoscaler keeps its own settings, because floors are limited to %s.", Count(most, "pod"))
 	}
 }
 

@@ -117,7 +117,7 @@ func TestPlan(t *testing.T) {
 			requests: cpu1, forecasts: forecasts{schemas.CPU: flat(schemas.CPU, 1, 5, 6.9)},
 			want: 10, reason: schemas.FloorRaised},
 		{name: "the larger of CPU and memory decides",
-			policy: policy(), requests: schemas.Requests{schemas.CPU: 1, schemas.Memory: gib},
+			policy: policy(onMemory), requests: schemas.Requests{schemas.CPU: 1, schemas.Memory: gib},
 			forecasts: forecasts{schemas.CPU: flat(schemas.CPU, 2, 2), schemas.Memory: flat(schemas.Memory, 3*gib, 3*gib)},
 			want:      5, reason: schemas.FloorRaised},
 		{name: "a peak that is forecast decides at the peak utilisation",
@@ -230,7 +230,7 @@ func TestPlan(t *testing.T) {
 			policy: policy(), requests: cpu1, forecasts: forecasts{schemas.CPU: flat(schemas.CPU, 1e12, 4)},
 			want: 2, reason: schemas.InvalidForecast},
 		{name: "one broken resource spoils the other",
-			policy: policy(), requests: schemas.Requests{schemas.CPU: 1, schemas.Memory: gib},
+			policy: policy(onMemory), requests: schemas.Requests{schemas.CPU: 1, schemas.Memory: gib},
 			forecasts: forecasts{schemas.CPU: flat(schemas.CPU, 4, 4), schemas.Memory: flat(schemas.Memory, math.NaN(), 1)},
 			want:      2, reason: schemas.InvalidForecast},
 		{name: "three times the highest ever seen is believed, but half of it is enough",
@@ -315,7 +315,7 @@ func TestPlanKeepsTheWholeRecord(t *testing.T) {
 	previous := decided(3, 20*time.Minute)
 	since, three := now.Add(-2*time.Hour), int32(3)
 	previous.PreviousReplicas, previous.PreviousSince = &three, &since
-	p := policy(func(p *schemas.Policy) { p.MaxStep = 1 })
+	p := policy(onMemory, func(p *schemas.Policy) { p.MaxStep = 1 })
 	got := replicas.Plan(replicas.Input{
 		Component: web, Run: "run-7", Now: now, Interval: 15 * time.Minute, Policy: p,
 		Requests:  schemas.Requests{schemas.CPU: 0.5, schemas.Memory: gib},
@@ -327,7 +327,7 @@ func TestPlanKeepsTheWholeRecord(t *testing.T) {
 		From: now, To: now.Add(17 * time.Minute), Expires: now.Add(32 * time.Minute),
 		Demands: []schemas.Demand{
 			{Resource: schemas.CPU, Statistic: schemas.Mean, Level: 0.8, Usage: 1.7, Bucket: now.Add(15 * time.Minute), Request: 0.5, Utilization: 0.7, UtilizationFrom: "default", Replicas: 5},
-			{Resource: schemas.Memory, Statistic: schemas.Mean, Level: 0.5, Usage: gib, Bucket: now, Request: gib, Utilization: 0.7, UtilizationFrom: "default", Replicas: 2},
+			{Resource: schemas.Memory, Statistic: schemas.Mean, Level: 0.5, Usage: gib, Bucket: now, Request: gib, Utilization: 0.7, UtilizationFrom: "policy", Replicas: 2},
 			{Resource: schemas.Memory, Statistic: schemas.Peak, Level: 0.8, Usage: 3 * gib, Bucket: now.Add(15 * time.Minute), Request: gib, Utilization: 1, UtilizationFrom: "default", Replicas: 3},
 		},
 		Clamps:           []schemas.Clamp{{Name: "MaxStep", Before: 5, After: 4, Message: "the floor may rise by 1 at once"}},
@@ -454,21 +454,21 @@ func TestADecisionSaysWhereItsTargetComesFrom(t *testing.T) {
 		message string
 	}{
 		{name: "nobody has said anything", policy: func(*schemas.Policy) {}, cpu: cpu, floor: 5,
-			want: []string{"cpu mean 0.7 default 5", "memory mean 0.7 default 5"}, message: "5 replicas at 70 % of a request"},
+			want: []string{"cpu mean 0.7 default 5"}, message: "5 replicas at 70 % of a request"},
 		{name: "the autoscaler's own target counts for its resource alone", policy: adopting(map[schemas.Resource]float64{schemas.CPU: .5}), cpu: cpu, floor: 6,
-			want: []string{"cpu mean 0.5 " + hpa + " 6", "memory mean 0.7 default 5"}, message: "6 replicas at 50 % (" + hpa + ") of a request"},
+			want: []string{"cpu mean 0.5 " + hpa + " 6"}, message: "6 replicas at 50 % (" + hpa + ") of a request"},
 		{name: "or for both", policy: adopting(map[schemas.Resource]float64{schemas.CPU: .6, schemas.Memory: .9}), cpu: cpu, floor: 5,
 			want: []string{"cpu mean 0.6 " + hpa + " 5", "memory mean 0.9 " + hpa + " 4"}, message: "5 replicas at 60 % (" + hpa + ") of a request"},
-		{name: "a number that was set comes from the policy", policy: func(p *schemas.Policy) { p.CPUUtilization = .8 }, cpu: cpu, floor: 5,
-			want: []string{"cpu mean 0.8 policy 4", "memory mean 0.7 default 5"}, message: "5 replicas at 70 % of a request"},
+		{name: "a number that was set comes from the policy", policy: func(p *schemas.Policy) { p.CPUUtilization = .8 }, cpu: cpu, floor: 4,
+			want: []string{"cpu mean 0.8 policy 4"}, message: "4 replicas at 80 % (policy) of a request"},
 		{name: "also where it is the default's", policy: func(p *schemas.Policy) {
 			p.CPUUtilizationFrom, p.MemoryUtilization = schemas.FromPolicy, .9
 		}, cpu: cpu, floor: 5,
 			want: []string{"cpu mean 0.7 policy 5", "memory mean 0.9 policy 4"}, message: "5 replicas at 70 % (policy) of a request"},
-		{name: "the peak has a share of its own", policy: adopting(map[schemas.Resource]float64{schemas.CPU: .5}), cpu: withPeaks(flat(schemas.CPU, 2, 2), 6, 6), floor: 6,
-			want: []string{"cpu mean 0.5 " + hpa + " 4", "cpu peak 1 default 6", "memory mean 0.7 default 5"}, message: "6 replicas at 100 % of a request"},
-		{name: "which is no less than what the autoscaler wants used all the time", policy: adopting(map[schemas.Resource]float64{schemas.CPU: 1.5}), cpu: withPeaks(flat(schemas.CPU, 6, 6), 9, 9), floor: 6,
-			want: []string{"cpu mean 1.5 " + hpa + " 4", "cpu peak 1.5 " + hpa + " 6", "memory mean 0.7 default 5"}, message: "6 replicas at 150 % (" + hpa + ") of a request"},
+		{name: "the peak has a share of its own", policy: adopting(map[schemas.Resource]float64{schemas.CPU: .5}), cpu: withPeaks(flat(schemas.CPU, 2, 2), 6, 6), floor: 9,
+			want: []string{"cpu mean 0.5 " + hpa + " 4", "cpu peak 0.7125 headroom of the target 9"}, message: "9 replicas at 71 % (headroom of the target) of a request"},
+		{name: "which is no less than what the autoscaler wants used all the time", policy: adopting(map[schemas.Resource]float64{schemas.CPU: 1.5}), cpu: withPeaks(flat(schemas.CPU, 6, 6), 9, 9), floor: 5,
+			want: []string{"cpu mean 1.5 " + hpa + " 4", "cpu peak 2.1429 headroom of the target 5"}, message: "5 replicas at 214 % (headroom of the target) of a request"},
 		{name: "the classic formula knows one share only", policy: adopting(map[schemas.Resource]float64{schemas.CPU: .5}), formula: schemas.FormulaClassic, cpu: cpu, floor: 4,
 			want: []string{"cpu mean 0.75 formula 4", "memory mean 0.75 formula 4"}, message: "4 replicas at 75 % of a request"},
 	} {
@@ -736,3 +736,5 @@ func BenchmarkPlan(b *testing.B) {
 		replicas.Plan(in)
 	}
 }
+
+func onMemory(p *schemas.Policy) { p.MemoryUtilizationFrom = schemas.FromPolicy }

@@ -86,6 +86,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: NAME-1-a
+  creationTimestamp: "2026-03-09T12:00:00Z"
   labels: {app: NAME, service: shop, app.kubernetes.io/servicecomponent: NAME}
   ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: NAME-1, uid: rs, controller: true}]
 spec: {containers: [{name: a, resources: {requests: {cpu: 500m}}}]}

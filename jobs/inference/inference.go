@@ -66,6 +66,13 @@ type Mover interface {
 	Moves(decided, now time.Time) bool
 }
 
+// ComponentMover is a [Mover] that answers for each component, so that an autoscaler which refuses
+// its floors concerns no other one.
+type ComponentMover interface {
+	// MovesFloorOf is [Mover.Moves] for one component.
+	MovesFloorOf(id schemas.ComponentID, decided, now time.Time) bool
+}
+
 // Config configures the step.
 type Config struct {
 	// Framework returns the framework of a profile that a [Profiler] names, or of the
@@ -203,12 +210,20 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 	if err != nil {
 		return nil, fmt.Errorf("read the policies: %w", err)
 	}
-	choices, err := tuning.Newest(ctx, env.Store, env.Now)
+	night, err := tuning.NewestTable(ctx, env.Store, env.Now)
 	if err != nil {
 		if schemas.CodeOf(err) == schemas.CodeUnavailable {
 			return nil, fmt.Errorf("read the chosen quantiles: %w", err)
 		}
 		env.Log.WarnContext(ctx, "the chosen quantiles cannot be used", "error", err.Error())
+	}
+	choices, refused := map[schemas.ComponentID]*schemas.Choice{}, map[schemas.ComponentID]string{}
+	for _, x := range night.Components {
+		choices[x.ID], refused[x.ID] = x.Choice, x.NotReplayed
+	}
+	plateaus, err := tuning.Plateaus(ctx, snapshot, previous, set.DataUntil)
+	if err != nil {
+		return nil, fmt.Errorf("look for pods at a ceiling: %w", err)
 	}
 	ids, err := snapshot.Components(ctx, from, set.DataUntil)
 	if err != nil {
@@ -230,6 +245,7 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 			candidates := make([]*framework.Candidate, len(few))
 			for i := range few {
 				candidates[i] = NewCandidate(&few[i], env.Now, catalog, before[few[i].Component])
+				candidates[i].Plateau, candidates[i].NotReplayed = plateaus[few[i].Component], refused[few[i].Component]
 				tuning.Prepare(candidates[i], choices[few[i].Component])
 			}
 			if err := p.add(ctx, candidates); err != nil {
@@ -362,9 +378,15 @@ func NewCandidate(h *schemas.History, now time.Time, catalog Catalog, previous *
 			}
 		}
 	}
-	m, ok := catalog.(Mover)
+	moves := false
+	switch m := catalog.(type) {
+	case ComponentMover:
+		moves = previous != nil && m.MovesFloorOf(h.Component, previous.Time, now)
+	case Mover:
+		moves = previous != nil && m.Moves(previous.Time, now)
+	}
 	return &framework.Candidate{
-		Moves:     ok && previous != nil && m.Moves(previous.Time, now),
+		Moves:     moves,
 		Component: h.Component,
 		Now:       now,
 		Policy:    catalog.Policy(h.Component),

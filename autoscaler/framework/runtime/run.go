@@ -30,7 +30,8 @@ type Result struct {
 	Status *framework.Status
 	Notes  []Note
 
-	state *framework.CycleState
+	state  *framework.CycleState
+	booked int32 // the pods that were taken from the shared room
 }
 
 // Run takes components through both cycles: first all forecast cycles, several
@@ -104,10 +105,30 @@ func (s *Session) Permit(ctx context.Context, results []Result) {
 		if r.interrupted(ctx) {
 			continue
 		}
+		r.lookAtRoom()
 		if st := s.framework.permit(ctx, r.state, r.Candidate, r.Decision); r.Status == nil {
 			r.Status = st
 		}
-		replicas.FitMoves(r.Decision)
+		r.book(r.Decision.MinReplicas)
+	}
+	for _, i := range s.queue { // all decided floors come before those that may follow
+		if r := &results[i]; !r.interrupted(ctx) {
+			r.lookAtRoom()
+			s.framework.ceiling(ctx, r)
+			r.book(replicas.Top(r.Decision))
+			replicas.FitMoves(r.Decision)
+			remark(r.Candidate, r.Decision)
+		}
+	}
+}
+
+// remark says why a decision follows no nightly choice, or not all of it.
+func remark(c *framework.Candidate, d *schemas.Decision) {
+	if l := c.Plateau; l != nil {
+		d.Message += fmt.Sprintf("; the autoscaler keeps its own target, because the pods went flat at %s each on %s", replicas.Quantity(schemas.CPU, l.Cores), l.At.UTC().Format("2006-01-02 15:04Z"))
+	}
+	if c.NotReplayed != "" {
+		d.Message += "; the last week is not replayed: " + c.NotReplayed
 	}
 }
 
@@ -155,6 +176,9 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		r.Forecasts, r.Status = nil, interrupted(ctx)
 		return r
 	}
+	for resource, made := range r.Forecasts {
+		extendPeaks(made, c.Series[resource])
+	}
 	d := replicas.Plan(replicas.Input{
 		Component: c.Component,
 		Run:       run,
@@ -175,7 +199,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		Event:     framework.ReadEvent(r.state),
 		Collapsed: collapsed(c),
 	})
-	d.Profile = f.profile.Name
+	d.Profile, d.Plateau = f.profile.Name, c.Plateau
 	for _, demand := range d.Demands {
 		forecast := r.Forecasts[demand.Resource]
 		winner := forecast.Forecasters[0]

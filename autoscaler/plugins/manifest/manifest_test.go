@@ -21,6 +21,7 @@ var web = schemas.ComponentID{Namespace: "shop", Service: "web", Component: "api
 
 func decision(edit ...func(*framework.Candidate, *schemas.Decision)) (*framework.Candidate, *schemas.Decision) {
 	c := &framework.Candidate{Component: web, Policy: schemas.DefaultPolicy(), Requests: schemas.Requests{schemas.CPU: 1, schemas.Memory: 1 << 30}}
+	c.Policy.MemoryUtilizationFrom = schemas.FromPolicy
 	d := &schemas.Decision{Component: web, Policy: c.Policy, MinReplicas: 4, MaxReplicas: 10, Reason: schemas.FloorRaised,
 		Message: "cpu is forecast to reach 2.6 cores in the peak of the bucket at 2026-03-02 09:15:00Z"}
 	for _, e := range edit {
@@ -43,7 +44,9 @@ func TestManifests(t *testing.T) {
 			}
 		}},
 		{"cpu-only", func(c *framework.Candidate, _ *schemas.Decision) { delete(c.Requests, schemas.Memory) }},
+		{"cpu-only", func(_ *framework.Candidate, d *schemas.Decision) { d.Policy = schemas.DefaultPolicy() }},
 		{"classic", func(_ *framework.Candidate, d *schemas.Decision) {
+			d.Policy = schemas.DefaultPolicy()
 			d.Formula, d.MaxReplicas = schemas.FormulaClassic, 7
 			d.Demands = []schemas.Demand{{Resource: schemas.CPU, Statistic: schemas.Mean, Utilization: 0.75}, {Resource: schemas.Memory, Statistic: schemas.Mean, Utilization: 0.75}}
 		}},

@@ -27,8 +27,6 @@ type Catalog struct {
 	components []*cluster.Component
 	policies   cluster.Policies
 	entries    map[schemas.ComponentID]*entry
-	// pending is the earliest time of a floor that the controller has yet to write, or zero.
-	pending time.Time
 	// published is the time of the newest decisions that a controller which changes floors between
 	// runs has published in the status of policies.
 	published time.Time
@@ -61,16 +59,6 @@ func Load(ctx context.Context, client *cluster.Client, scope cluster.Scope, prof
 	for _, p := range policies {
 		if at := p.Status.LastForecast; p.Status.MovesFloors && at != nil && at.After(c.published) {
 			c.published = at.Time
-		}
-	}
-	for _, x := range components {
-		for _, a := range slices.Concat(x.Owner.Users, []*cluster.Autoscaler{x.Owner.Ours}) {
-			if a == nil {
-				continue
-			}
-			if next := a.NextMove(); !next.IsZero() && (c.pending.IsZero() || next.Before(c.pending)) {
-				c.pending = next
-			}
 		}
 	}
 	problems := map[cluster.ServiceKey]error{}
@@ -141,9 +129,23 @@ const (
 // written all floors whose time has come, and has published the decisions before. If these are very
 // new, it may have published only earlier ones.
 func (c *Catalog) Moves(decided, now time.Time) bool {
-	if !c.pending.IsZero() && now.Sub(c.pending) > writing {
-		return false
-	}
+	return c.publishes(decided, now) && !slices.ContainsFunc(c.components, func(x *cluster.Component) bool { return overdue(x, now) })
+}
+
+// MovesFloorOf is [Catalog.Moves] for one component, whatever happens to the floors of the others.
+func (c *Catalog) MovesFloorOf(id schemas.ComponentID, decided, now time.Time) bool {
+	e := c.entries[id]
+	return c.publishes(decided, now) && (e == nil || !overdue(e.component, now))
+}
+
+// overdue reports whether a floor of a component should have been written by now.
+func overdue(x *cluster.Component, now time.Time) bool {
+	return slices.ContainsFunc(slices.Concat(x.Owner.Users, []*cluster.Autoscaler{x.Owner.Ours}), func(a *cluster.Autoscaler) bool {
+		return a != nil && !a.NextMove().IsZero() && now.Sub(a.NextMove()) > writing
+	})
+}
+
+func (c *Catalog) publishes(decided, now time.Time) bool {
 	return !c.published.Before(decided.Truncate(time.Second)) || now.Sub(c.published) < schemas.DefaultStep+publishing
 }
 

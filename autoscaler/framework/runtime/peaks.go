@@ -1,0 +1,37 @@
+package runtime
+
+import (
+	"math"
+	"slices"
+
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// peakDays is the number of days from which the later peaks are taken.
+const peakDays = 7
+
+// extendPeaks continues the peaks of a forecast to its end, so that a plan covers them all day.
+// Forecasters know those of the first hours. A later one is as far above its mean as it usually
+// was at that time of the day.
+func extendPeaks(f *schemas.Forecast, s *schemas.Series) {
+	if f.PeakSteps() == 0 || s.Max == nil {
+		return
+	}
+	day := schemas.StepsPerDay(s.Step)
+	f.Peaks = slices.Grow(slices.Clip(f.Peaks), len(f.Values)-len(f.Peaks))
+	above, known := 0., make([]float64, 0, peakDays)
+	for step := f.PeakSteps(); step < f.Steps(); step++ {
+		known = known[:0]
+		for i := s.Len() + step%day - day; i >= 0 && len(known) < peakDays; i -= day {
+			if d := s.Max[i] - s.Mean[i]; !math.IsNaN(d) {
+				known = append(known, max(0, d))
+			}
+		}
+		if slices.Sort(known); len(known) > 0 {
+			above = known[len(known)/2]
+		}
+		for _, mean := range f.Row(step) {
+			f.Peaks = append(f.Peaks, min(mean+above, f.Resource.Limit()))
+		}
+	}
+}
