@@ -75,3 +75,22 @@ func (r *rulesJSON) over(out *hpa.Rules) error {
 	}
 	return nil
 }
+
+// SpellBehavior returns the JSON that [ParseBehavior] reads.
+func SpellBehavior(b *hpa.Behavior) json.RawMessage {
+	if b == nil {
+		return nil
+	}
+	spell := func(r *hpa.Rules) map[string]any {
+		var policies []map[string]any
+		for _, p := range r.Policies {
+			policies = append(policies, map[string]any{"type": map[bool]string{false: "Pods", true: "Percent"}[p.Percent], "value": p.Value, "periodSeconds": p.Period / time.Second})
+		}
+		return map[string]any{
+			"stabilizationWindowSeconds": r.Stabilization / time.Second, "policies": policies, "tolerance": r.Tolerance,
+			"selectPolicy": map[hpa.Select]string{hpa.MaxChange: "Max", hpa.MinChange: "Min", hpa.Disabled: "Disabled"}[r.Select],
+		}
+	}
+	data, _ := json.Marshal(map[string]any{"scaleUp": spell(&b.ScaleUp), "scaleDown": spell(&b.ScaleDown)}) // numbers and texts
+	return data
+}

@@ -215,6 +215,7 @@ func eachPod(c replay.Config, w replay.Workload, floors []int32) []replay.Minute
 			next, _ := state.Sync(&cfg, since(now), &spec, int32(len(pods)), pods, readings)
 			if int(next) != len(pods) {
 				m.Changes++
+				m.Starts += max(0, int(next)-len(pods))
 			}
 			if int(next) < len(pods) {
 				pods, readyAt = pods[:next], readyAt[:next]

@@ -22,12 +22,18 @@ func (c *Cluster) Binder() *Binder { return &Binder{c} }
 // Name returns [BinderName].
 func (*Binder) Name() string { return BinderName }
 
-// Bind sets minReplicas and maxReplicas. It skips a component that the cluster
+// Bind sets the bounds, the target and the window. It skips a component that the cluster
 // does not run.
 func (b *Binder) Bind(_ context.Context, _ *framework.CycleState, c *framework.Candidate, d *schemas.Decision) *framework.Status {
 	err := b.cluster.SetBounds(c.Component, d.MinReplicas, d.MaxReplicas)
 	if schemas.CodeOf(err) == schemas.CodeNotFound {
 		return framework.NewStatus(framework.Skip, "", err.Error())
 	}
-	return framework.AsStatus(err)
+	if err != nil {
+		return framework.AsStatus(err)
+	}
+	if !d.Reason.HasFloor() && d.Reason != schemas.NothingToGain {
+		return framework.AsStatus(b.cluster.Tune(c.Component, 0, 0))
+	}
+	return framework.AsStatus(b.cluster.Tune(c.Component, d.Policy.TunedTarget, d.Policy.TunedWindow))
 }

@@ -1,7 +1,7 @@
 // Package sim is a simulated cluster in memory. Its clock moves only when the caller
-// advances it. Each workload has a recorded load and a HorizontalPodAutoscaler, as package
-// replay runs them. A [Binder] raises minReplicas, so that a replay shows what a forecast
-// changes.
+// advances it. Each workload has a recorded load, a HorizontalPodAutoscaler and [Pods] whose
+// usage depends on their number and age. A [Binder] closes the loop. The cluster tells a
+// collector only what could be measured, and judges each minute by the true load.
 package sim
 
 import (
@@ -33,6 +33,7 @@ type Config struct {
 type Workload struct {
 	Component schemas.ComponentID
 	replay.Workload
+	Pods Pods
 	// Kind and Name identify the workload; empty means a Deployment named
 	// "service-component".
 	Kind, Name string
@@ -74,11 +75,10 @@ func New(config Config, workloads []Workload) (*Cluster, error) {
 		if c.index[w.Component] != nil {
 			return nil, schemas.Errorf(schemas.CodeInvalidConfig, "workload %s must be given once", w.Component)
 		}
-		machine, err := replay.New(config.Config, &w.Workload, config.Start)
+		running, err := newWorkload(&c.config, w)
 		if err != nil {
 			return nil, fmt.Errorf("workload %s: %w", w.Component, err)
 		}
-		running := &workload{Workload: *w, machine: machine, start: config.Start, changes: []change{{config.Start, machine.Replicas()}}}
 		c.index[w.Component] = running
 		c.workloads = append(c.workloads, running)
 	}
@@ -171,7 +171,7 @@ func (c *Cluster) Target(id schemas.ComponentID) *framework.Target {
 	if w == nil {
 		return nil
 	}
-	t := &framework.Target{APIVersion: "apps/v1", Kind: w.Kind, Name: w.Name, Scalable: true, CurrentReplicas: w.machine.Replicas()}
+	t := &framework.Target{APIVersion: "apps/v1", Kind: w.Kind, Name: w.Name, Scalable: true, CurrentReplicas: w.replicas}
 	if t.Kind == "" {
 		t.Kind = "Deployment"
 	}
@@ -189,20 +189,49 @@ func (c *Cluster) Bounds(id schemas.ComponentID) (minReplicas, maxReplicas int32
 	if w == nil {
 		return 0, 0, schemas.Errorf(schemas.CodeNotFound, "no workload %s in the cluster", id)
 	}
-	minReplicas, maxReplicas = w.machine.Bounds()
-	return minReplicas, maxReplicas, nil
+	return w.spec.MinReplicas, w.spec.MaxReplicas, nil
 }
 
 // SetBounds writes the bounds of a component's autoscaler, as a change of the
 // object's spec would. They take effect at the next sync.
 func (c *Cluster) SetBounds(id schemas.ComponentID, minReplicas, maxReplicas int32) error {
+	return c.change(id, func(w *workload) error {
+		if minReplicas < 1 || maxReplicas < minReplicas || maxReplicas > schemas.MaxReplicas {
+			return schemas.Errorf(schemas.CodeInvalidConfig, "minReplicas and maxReplicas must be from 1 to %d and in order, but are %d and %d", schemas.MaxReplicas, minReplicas, maxReplicas)
+		}
+		w.spec.MinReplicas, w.spec.MaxReplicas = minReplicas, maxReplicas
+		return nil
+	})
+}
+
+// Tune gives a component's autoscaler another target CPU utilization, and another stabilization
+// window in seconds. 0 gives its own back.
+func (c *Cluster) Tune(id schemas.ComponentID, target float64, window int32) error {
+	return c.change(id, func(w *workload) error {
+		w.tune(target, window)
+		return nil
+	})
+}
+
+// SetPods changes how the pods of a component behave, as a new version of its program may.
+func (c *Cluster) SetPods(id schemas.ComponentID, p Pods) error {
+	return c.change(id, func(w *workload) error {
+		err := p.validate()
+		if err == nil {
+			w.Pods = p
+		}
+		return err
+	})
+}
+
+func (c *Cluster) change(id schemas.ComponentID, change func(*workload) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	w := c.index[id]
 	if w == nil {
 		return schemas.Errorf(schemas.CodeNotFound, "no workload %s in the cluster", id)
 	}
-	if err := w.machine.SetBounds(minReplicas, maxReplicas); err != nil {
+	if err := change(w); err != nil {
 		return fmt.Errorf("workload %s: %w", id, err)
 	}
 	return nil
@@ -216,5 +245,5 @@ func (c *Cluster) Totals(id schemas.ComponentID) (replay.Totals, error) {
 	if w == nil {
 		return replay.Totals{}, schemas.Errorf(schemas.CodeNotFound, "no workload %s in the cluster", id)
 	}
-	return w.machine.Totals(), nil
+	return w.totals, nil
 }

@@ -200,6 +200,7 @@ func TestTotalsAddUpTheMinutes(t *testing.T) {
 			want.HotMinutes++
 		}
 		want.Changes += m.Changes
+		want.Starts += m.Starts
 	}
 	got, err := c.Totals(web)
 	if err != nil {

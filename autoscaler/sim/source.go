@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -13,7 +12,7 @@ import (
 var _ schemas.UsageSource = (*Cluster)(nil)
 
 // Samples makes the cluster a source for the collector: one reading a minute
-// of each workload's total usage. The time before the cluster's start is
+// of each workload, as the sampler takes it. The time before the cluster's start is
 // answered from the recorded load, as if the cluster had run before; only how the
 // workloads were scaled is not known then. A bucket that has not ended yet is left
 // out.
@@ -50,7 +49,7 @@ func (c *Cluster) Samples(ctx context.Context, from, to time.Time, step time.Dur
 
 // extent returns the time in which anything can be known of a workload.
 func (w *workload) extent() (first, last time.Time) {
-	first, last = w.start, w.machine.Now()
+	first, last = w.config.Start, w.time(w.now)
 	for _, trace := range w.Demand {
 		if trace.Start.Before(first) {
 			first = trace.Start.UTC()
@@ -67,11 +66,8 @@ func (w *workload) sample(t time.Time, step time.Duration) *schemas.Sample {
 	s := &schemas.Sample{Component: w.Component, Start: t, Minutes: map[schemas.Resource]schemas.Readings{}}
 	s.CPU = w.usage(s, schemas.CPU, step)
 	s.Memory = w.usage(s, schemas.Memory, step)
-	if end := t.Add(step); end.After(w.start) {
-		// The last change before the end of the bucket.
-		i := sort.Search(len(w.changes), func(i int) bool { return !w.changes[i].time.Before(end) })
-		n := w.changes[max(0, i-1)].replicas
-		s.Replicas = &n
+	if last := w.at(t.Add(step - time.Minute)); last.setup != nil {
+		s.Replicas = &last.after
 		s.Scaling = w.scaling(t, step)
 	}
 	if v, ok := w.Requests[schemas.CPU]; ok {
@@ -83,20 +79,20 @@ func (w *workload) sample(t time.Time, step time.Duration) *schemas.Sample {
 	return s
 }
 
-// usage sums up the minutes of a bucket whose load is known. A minute without a
-// Ready pod uses nothing.
+// usage sums up the minutes of a bucket whose load is known.
 func (w *workload) usage(s *schemas.Sample, r schemas.Resource, step time.Duration) *schemas.Usage {
 	t := s.Start
 	var u schemas.Usage
 	readings := slices.Repeat(schemas.Readings{math.NaN()}, int(step/time.Minute))
 	sum := 0.0
 	for m := t; m.Before(t.Add(step)); m = m.Add(time.Minute) {
-		v := w.demand(r, m)
+		x := w.at(m)
+		v := x.cpu
+		if r == schemas.Memory {
+			v = x.memory
+		}
 		if math.IsNaN(v) {
 			continue
-		}
-		if _, out := slices.BinarySearchFunc(w.outages, m, time.Time.Compare); out {
-			v = 0
 		}
 		readings[m.Sub(t)/time.Minute] = v
 		sum += v
@@ -114,17 +110,12 @@ func (w *workload) usage(s *schemas.Sample, r schemas.Resource, step time.Durati
 // scaling returns how the workload was scaled in each minute of a bucket.
 func (w *workload) scaling(t time.Time, step time.Duration) *schemas.Scaling {
 	n := int(step / time.Minute)
-	s := &schemas.Scaling{Pods: make([]int32, n), Ready: make([]int32, n), Floor: make([]int32, n), Setup: schemas.Setup{
-		MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, Requests: w.Requests, Utilization: w.Utilization, StartUp: schemas.Duration(w.StartUp),
-	}}
+	s := &schemas.Scaling{Pods: make([]int32, n), Ready: make([]int32, n), Floor: make([]int32, n)}
 	for i := range n {
-		at := t.Add(time.Duration(i) * time.Minute)
-		k := sort.Search(len(w.scaled), func(k int) bool { return w.scaled[k].time.After(at) }) - 1
-		if k < 0 {
-			s.Pods[i], s.Ready[i], s.Floor[i] = -1, -1, -1
-			continue
+		x := w.at(t.Add(time.Duration(i) * time.Minute))
+		if s.Pods[i], s.Ready[i], s.Floor[i] = x.pods, x.ready, x.floor; x.setup != nil {
+			s.Setup = *x.setup
 		}
-		s.Pods[i], s.Ready[i], s.Floor[i] = w.scaled[k].pods, w.scaled[k].ready, w.scaled[k].floor
 	}
 	return s
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -68,7 +69,13 @@ func NewCluster(file string) (*Cluster, error) {
 	}
 	for i := range workloads {
 		repeat(&workloads[i], Repeats)
+		realPods(&workloads[i])
 	}
+	return NewClusterOf(workloads, file)
+}
+
+// NewClusterOf is [NewCluster] for other workloads.
+func NewClusterOf(workloads []sim.Workload, file string) (*Cluster, error) {
 	simulation, err := sim.New(sim.Config{Start: ReplayStart}, workloads)
 	if err != nil {
 		return nil, err
@@ -158,11 +165,17 @@ func (c *Cluster) Run(ctx context.Context) error {
 		}
 		moved = time.Now()
 		ticker.Reset(time.Duration(float64(time.Minute) / speed))
-		if err := c.sim.Step(c.sim.Now().Add(time.Minute)); err != nil {
+		if err := c.Step(); err != nil {
 			return err
 		}
-		c.clock.SetTime(c.sim.Now())
 	}
+}
+
+// Step advances the clock by a minute.
+func (c *Cluster) Step() error {
+	err := c.sim.Step(c.sim.Now().Add(time.Minute))
+	c.clock.SetTime(c.sim.Now())
+	return err
 }
 
 // base returns the policy without any settings.
@@ -220,7 +233,7 @@ func (b *binder) Bind(ctx context.Context, state *framework.CycleState, k *frame
 		return status
 	}
 	delete(c.floors, k.Component)
-	if w := c.sim.Workload(k.Component); w != nil && (d.MinReplicas > w.MinReplicas || f.live != nil) {
+	if w := c.sim.Workload(k.Component); w != nil && (replicas.Top(d) > w.MinReplicas || f.live != nil || d.Policy.TunedTarget > 0 || d.Policy.TunedWindow > 0) {
 		c.floors[k.Component] = f
 	}
 	return status
@@ -269,7 +282,7 @@ func (c *Cluster) ReconcileFloors(_ context.Context, now time.Time, keep func(sc
 			continue
 		}
 		w := c.sim.Workload(id)
-		if err := c.sim.SetBounds(id, w.MinReplicas, w.MaxReplicas); err != nil {
+		if err := errors.Join(c.sim.SetBounds(id, w.MinReplicas, w.MaxReplicas), c.sim.Tune(id, 0, 0)); err != nil {
 			return out, err
 		}
 		delete(c.floors, id)
@@ -304,13 +317,15 @@ func (c *Cluster) SetLiveFloors(_ context.Context, now time.Time, floors map[sch
 
 // Recent implements [controller.Usage]. Like the autoscalers, it knows the usage of the minute before.
 func (c *Cluster) Recent(id schemas.ComponentID) ([]float64, time.Time) {
-	at, w := c.clock.Now().Add(-time.Minute), c.sim.Workload(id)
-	if w == nil {
-		return nil, at
+	u, _ := c.sim.Measured(id, 60)
+	return u.CPU, u.Start.Add(59 * time.Minute)
+}
+
+// RecentUtilization implements [controller.Utilization].
+func (c *Cluster) RecentUtilization(id schemas.ComponentID) []float64 {
+	u, setup := c.sim.Measured(id, 60)
+	for i := range u.CPU {
+		u.CPU[i] /= u.Ready[i] * setup.Requests[schemas.CPU]
 	}
-	trace, readings := w.Demand[schemas.CPU], make([]float64, 60)
-	for age := range readings {
-		readings[len(readings)-1-age] = trace.At(at.Add(-time.Duration(age) * time.Minute))
-	}
-	return readings, at
+	return u.CPU
 }

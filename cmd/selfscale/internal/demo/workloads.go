@@ -72,6 +72,17 @@ func Workloads() ([]sim.Workload, error) {
 	return workloads, nil
 }
 
+// realPods gives a workload pods like those of a Java service: a fixed heap, an expensive start, a
+// CPU limit, and now and then a wait for a node.
+func realPods(w *sim.Workload) {
+	const memory = 512 << 20
+	w.Requests[schemas.Memory], w.CPULimit = memory, 4*request
+	w.Pods = sim.Pods{
+		Memory: schemas.PodMemory{Own: .85 * memory}, Idle: .02, Starting: 2, WarmUp: .3, WarmUpFor: 2 * time.Minute,
+		NodeShare: .05, NodeWait: 2 * time.Minute,
+	}
+}
+
 // Catalog has the policies and workloads of the simulated cluster.
 type Catalog struct{ Cluster *sim.Cluster }
 
@@ -87,7 +98,9 @@ func (c Catalog) Policy(id schemas.ComponentID) schemas.Policy {
 	p.Mode = schemas.Auto
 	p.MinReplicas, p.MaxReplicas = w.MinReplicas, w.MaxReplicas
 	p.Adopt("HorizontalPodAutoscaler/"+c.Target(id).Name, w.Utilization)
-	p.LeadTime = w.StartUp
+	_, setup := c.Cluster.Measured(id, 0)
+	p.LeadTime = time.Duration(setup.StartUp)
+	p.LimitCPU(w.CPULimit, w.Requests[schemas.CPU])
 	return p
 }
 

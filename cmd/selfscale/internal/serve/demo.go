@@ -32,6 +32,11 @@ func demoWorld(o cli.ServeOptions) (*world, error) {
 		return nil, err
 	}
 	cluster.SetSpeed(o.Speed)
+	return simulatedWorld(cluster)
+}
+
+// simulatedWorld returns the environment of a simulated cluster.
+func simulatedWorld(cluster *demo.Cluster) (*world, error) {
 	values := demo.TrainValues{Cluster: cluster}
 	profile, err := plugins.Profile(plugins.DefaultProfile)
 	if err != nil {

@@ -1,0 +1,88 @@
+package sim
+
+import (
+	"math"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// kept is the number of minutes for which readings are kept.
+const kept = schemas.DefaultHistoryDays * 24 * 60
+
+// reading is what can be measured of a workload at the beginning of a minute. After is the number of
+// pods at its end. An unknown number is -1.
+type reading struct {
+	cpu, memory               float64
+	pods, ready, floor, after int32
+	setup                     *schemas.Setup
+}
+
+// read takes the reading of the minute that begins.
+func (w *workload) read() reading {
+	x, cpu := reading{pods: w.replicas, ready: w.ready(), floor: w.spec.MinReplicas}, schemas.CPUReading{Limit: w.CPULimit}
+	part := func(r schemas.Resource) float64 { return w.load(r, w.time(w.now)) / float64(max(1, x.ready)) }
+	cores, bytes, slow := part(schemas.CPU), part(schemas.Memory), int32(0)
+	for i := range w.batches {
+		b := &w.batches[i]
+		if b.scheduled <= w.now {
+			x.memory += float64(b.pods) * w.uses(schemas.Memory, b, w.now, bytes)
+		}
+		if b.ready > w.now {
+			continue
+		}
+		used := w.uses(schemas.CPU, b, w.now, cores)
+		for range b.pods {
+			cpu.Add(used, w.now-b.ready)
+		}
+		if b.lead > w.StartUp {
+			slow += b.pods
+		}
+	}
+	lead := schemas.Duration(w.StartUp)
+	if 10*slow > x.ready { // an installation takes the 0.9 quantile of the present pods
+		lead += schemas.Duration(w.Pods.NodeWait)
+	}
+	if lead != w.setup.StartUp {
+		setup := *w.setup
+		setup.StartUp, w.setup = lead, &setup
+	}
+	// The metrics API has whole nanocores and bytes.
+	x.cpu, x.memory, x.setup = math.Round(1e9*cpu.Demand())/1e9, math.Round(x.memory), w.setup
+	return x
+}
+
+// at returns the reading of a minute. Of one that was not simulated, or long ago, only the recorded
+// load is known.
+func (w *workload) at(t time.Time) reading {
+	if i := len(w.measured) - int(w.time(w.now).Sub(t)/time.Minute); 0 <= i && i < len(w.measured) {
+		return w.measured[i]
+	}
+	cpu, memory := w.Demand[schemas.CPU], w.Demand[schemas.Memory]
+	return reading{cpu: cpu.At(t), memory: memory.At(t), pods: -1, ready: -1, floor: -1}
+}
+
+// Measured returns what could be measured of a component in the last minutes, and its setup. That
+// is nil if there is no such component, and must not be changed.
+func (c *Cluster) Measured(id schemas.ComponentID, minutes int) (replay.Usage, *schemas.Setup) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	u, w := replay.Usage{Start: c.now.Add(-time.Duration(minutes) * time.Minute)}, c.index[id]
+	if w == nil {
+		return u, nil
+	}
+	u.CPU, u.Memory = make([]float64, minutes), make([]float64, minutes)
+	pods, ready := make([]int32, minutes), make([]int32, minutes)
+	for i := range minutes {
+		var x reading
+		if k := len(w.measured) - minutes + i; k >= 0 {
+			x = w.measured[k]
+		} else {
+			x = w.at(u.Start.Add(time.Duration(i) * time.Minute))
+		}
+		u.CPU[i], u.Memory[i], pods[i], ready[i] = x.cpu, x.memory, x.pods, x.ready
+	}
+	u.Pods, u.Ready = replay.Counts(pods), replay.Counts(ready)
+	return u, w.setup
+}
