@@ -23,6 +23,9 @@ type Advice struct {
 	MinReplicas int32
 	// Stabilization is another stabilization window for scaling down, or 0.
 	Stabilization time.Duration
+	// Apply says that Target and Stabilization count on floors. self-scaling should then set them
+	// (tuning: apply), so that they end with the floors.
+	Apply bool
 	// MaxTooLow is the number of minutes in which not even maxReplicas served the demand. They
 	// do not count as short of pods.
 	MaxTooLow int
@@ -48,7 +51,9 @@ func advise(w *Workload, next *schemas.Choice, least int32, price tuning.Price, 
 		}
 		a.MinReplicas, a.Stabilization = least, time.Duration(next.Best.StabilizationSeconds)*time.Second
 	}
-	if a.Floors {
+	if a.Apply = a.Floors && w.Live && (a.Target > 0 || a.Stabilization > 0); a.Apply {
+		parts = append(parts, "switch on with tuning: apply")
+	} else if a.Floors {
 		parts = append(parts, "switch on")
 	}
 	if a.Target > 0 {

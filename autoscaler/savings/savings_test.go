@@ -100,7 +100,15 @@ func TestNoFloorIsAdvisedWhereItGainsNothing(t *testing.T) {
 
 func TestALowTargetAndAHighMinimumAreNoticed(t *testing.T) {
 	s := of(t, workload(2, 50, .5, steady))
-	if s.Advice.Target != .8 || s.Advised.ReplicaMinutes > .7*s.Today.ReplicaMinutes || !strings.Contains(s.Advice.Text, "target 80 %") {
+	if s.Advice.Target != 0 {
+		t.Errorf("advice %+v, want no target that the pods were never seen to exceed", s.Advice)
+	}
+	w := workload(2, 50, .5, office)
+	if s = of(t, w); s.Advice.Target != .57 {
+		t.Errorf("advice %+v, want 8/7 of the user's target", s.Advice)
+	}
+	w.Capacity = map[schemas.Resource]schemas.Capacity{schemas.CPU: {Share: 1, From: schemas.FromPolicy}}
+	if s = of(t, w); s.Advice.Target != .8 || s.Advised.ReplicaMinutes > .7*s.Today.ReplicaMinutes || !strings.Contains(s.Advice.Text, "target 80 %") {
 		t.Errorf("advice %+v with %.0f instead of %.0f replica-hours, want a target of 80 %%", s.Advice, s.Advised.ReplicaHours(), s.Today.ReplicaHours())
 	}
 	s = of(t, workload(16, 50, .8, office))

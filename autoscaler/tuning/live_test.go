@@ -67,6 +67,7 @@ func TestWithoutLiveFloorsTheFallbackApplies(t *testing.T) {
 		Floor:    schemas.Outcome{Target: .7, Quantile: .9, LivePrice: 45},
 		Best:     schemas.Outcome{Target: .8, Quantile: .75, LivePrice: 20, StabilizationSeconds: 60},
 		Fallback: &schemas.Outcome{Target: .7, Quantile: .99},
+		Reached:  schemas.Level{Cores: .5},
 	}
 	prepared := func(change func(*framework.Candidate)) *framework.Candidate {
 		k := &framework.Candidate{
@@ -81,14 +82,23 @@ func TestWithoutLiveFloorsTheFallbackApplies(t *testing.T) {
 	if k := prepared(func(*framework.Candidate) {}); k.Live == nil || k.Live.Price != 200 || k.Live.MaxReplicas != 14 || k.Policy.TunedTarget != .8 {
 		t.Errorf("%+v, want a price of 200, half as many pods more than ever needed, and the best target", k.Live)
 	}
-	if k := prepared(func(k *framework.Candidate) { k.Target.Limit(2, "a quota") }); k.Live == nil || k.Live.MaxReplicas != 11 {
-		t.Errorf("%+v, want no more than the 11 pods that have room", k.Live)
+	if k := prepared(func(k *framework.Candidate) { k.Requests[schemas.Custom] = 100 }); k.Live != nil || k.Policy.Choice != nil {
+		t.Errorf("with a custom metric: %+v, want no choice at all", k.Policy)
+	}
+	for name, change := range map[string]func(*framework.Candidate){
+		"a plateau":          func(k *framework.Candidate) { k.Plateau = &schemas.Level{Cores: .4} },
+		"a lower own target": func(k *framework.Candidate) { k.Policy.CPUUtilization = .35 },
+		"a larger request":   func(k *framework.Candidate) { k.Requests[schemas.CPU] = 2 },
+		"a smaller capacity": func(k *framework.Candidate) { k.Policy.PeakUtilization = .75 },
+	} {
+		if k := prepared(change); k.Live == nil || k.Policy.Quantile != .9 || k.Policy.TunedTarget != 0 || k.Policy.TunedWindow != 0 {
+			t.Errorf("with %s since the choice: %+v, want floors with the user's own settings", name, k.Policy)
+		}
 	}
 	for name, change := range map[string]func(*framework.Candidate){
 		"a dead controller": func(k *framework.Candidate) { k.Moves = false },
 		"mode Shadow":       func(k *framework.Candidate) { k.Policy.Mode = schemas.Shadow },
 		"a ScaledObject":    func(k *framework.Candidate) { k.Policy.CPUUtilizationFrom = "ScaledObject/web" },
-		"a custom metric":   func(k *framework.Candidate) { k.Requests[schemas.Custom] = 100 },
 		"maxStep":           func(k *framework.Candidate) { k.Policy.MaxStep = 1 },
 		"slow pods":         func(k *framework.Candidate) { k.Policy.LeadTime = 20 * time.Minute },
 		"old samples":       func(k *framework.Candidate) { k.Now = today.Add(time.Hour) },

@@ -39,6 +39,14 @@ func office(t time.Time) float64 {
 
 func steady(t time.Time) float64 { return 4 + .1*float64(t.Minute()%5) }
 
+// nightly is steady but for a minute a day, in which its pods show that they can use most of their request.
+func nightly(t time.Time) float64 {
+	if t.Hour() == 3 && t.Minute() == 0 {
+		return 5.85
+	}
+	return steady(t)
+}
+
 // since knows nothing before an instant.
 func since(from time.Time, usage func(time.Time) float64) func(time.Time) float64 {
 	return func(t time.Time) float64 {
@@ -101,7 +109,7 @@ func policy() schemas.Policy {
 }
 
 func TestAWeekShowsHowAComponentIsBestScaled(t *testing.T) {
-	store := stored(t, policy(), map[string]func(time.Time) float64{"web": office, "db": steady, "api": since(today.Add(-5*day), office)})
+	store := stored(t, policy(), map[string]func(time.Time) float64{"web": office, "db": nightly, "api": since(today.Add(-5*day), office)})
 	table := daily.Table{Day: today.Add(-day), Components: []daily.Component{{ID: component("db")}}}
 	if err := tuning.Extend(t.Context(), store, &table); err != nil {
 		t.Fatal(err)
@@ -232,7 +240,9 @@ func TestAWalkKnowsOnlyTheDaysBefore(t *testing.T) {
 		if err != nil || !ok {
 			t.Fatal(ok, err)
 		}
-		if diff := cmp.Diff(&want, d.Choice); diff != "" {
+		// A replay that begins later starts one more pod before it is in its stride.
+		starts := cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Starts" }, cmp.Comparer(func(a, b int) bool { return max(a-b, b-a) <= 1 }))
+		if diff := cmp.Diff(&want, d.Choice, starts); diff != "" {
 			t.Errorf("%s (-on its eve +in the walk):\n%s", d.Start.Format(time.DateOnly), diff)
 		}
 		if d.Alone.Minutes != 24*60 || d.Alone.UnderProvisionedMinutes == 0 || d.Floor.UnderProvisionedMinutes >= d.Alone.UnderProvisionedMinutes {

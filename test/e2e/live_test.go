@@ -37,7 +37,8 @@ func TestALiveFloorFollowsTheUsage(t *testing.T) {
 	err := results.Write(t.Context(), r.open(t, artifact.Options{}), "test", results.Table{Day: began.Truncate(24 * time.Hour), Components: []results.Component{{ID: id, Choice: &schemas.Choice{
 		Days: 7, Alone: schemas.Outcome{Target: target, Hours: 500},
 		Floor:    schemas.Outcome{Target: target, Hours: 500, Quantile: .75, LivePrice: 45},
-		Best:     schemas.Outcome{Target: .8, Hours: 450, Quantile: .75, LivePrice: 45, StabilizationSeconds: 60},
+		Best:     schemas.Outcome{Target: .68, Hours: 450, Quantile: .75, LivePrice: 45, StabilizationSeconds: 60},
+		Reached:  schemas.Level{Cores: requestCores, At: began},
 		Fallback: &schemas.Outcome{Target: target, Hours: 500, Quantile: .75},
 	}}}})
 	if err != nil {

@@ -172,7 +172,7 @@ func (f *Framework) answers(ctx context.Context, state *framework.CycleState, c 
 				answer.Forecasters = slices.Repeat([]string{p.Name()}, len(bands))
 				answer = atLevels(answer, schemas.DefaultLevels())
 				if len(f.scorers) == 0 {
-					return answer, notes, nil
+					return extendPeaks(answer, series), notes, nil
 				}
 				answers = append(answers, answer)
 				continue
@@ -191,7 +191,7 @@ func (f *Framework) answers(ctx context.Context, state *framework.CycleState, c 
 	if !st.IsSuccess() {
 		return nil, notes, st
 	}
-	return compose(answers, winners, bands), notes, nil
+	return extendPeaks(compose(answers, winners, bands), series), notes, nil
 }
 
 // checkAnswer reports a forecast that is not an answer to what was asked, or

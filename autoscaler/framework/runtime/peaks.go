@@ -13,9 +13,9 @@ const peakDays = 7
 // extendPeaks continues the peaks of a forecast to its end, so that a plan covers them all day.
 // Forecasters know those of the first hours. A later one is as far above its mean as it usually
 // was at that time of the day.
-func extendPeaks(f *schemas.Forecast, s *schemas.Series) {
+func extendPeaks(f *schemas.Forecast, s *schemas.Series) *schemas.Forecast {
 	if f.PeakSteps() == 0 || s.Max == nil {
-		return
+		return f
 	}
 	day := schemas.StepsPerDay(s.Step)
 	f.Peaks = slices.Grow(slices.Clip(f.Peaks), len(f.Values)-len(f.Peaks))
@@ -34,4 +34,5 @@ func extendPeaks(f *schemas.Forecast, s *schemas.Series) {
 			f.Peaks = append(f.Peaks, min(mean+above, f.Resource.Limit()))
 		}
 	}
+	return f
 }

@@ -176,9 +176,6 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		r.Forecasts, r.Status = nil, interrupted(ctx)
 		return r
 	}
-	for resource, made := range r.Forecasts {
-		extendPeaks(made, c.Series[resource])
-	}
 	d := replicas.Plan(replicas.Input{
 		Component: c.Component,
 		Run:       run,

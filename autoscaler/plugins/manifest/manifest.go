@@ -118,7 +118,7 @@ func HPA(c *framework.Candidate, d *schemas.Decision) (*autoscalingv2.Horizontal
 		})
 	}
 	if len(hpa.Spec.Metrics) == 0 {
-		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s must request cpu, or memory with a memoryUtilization in its policy, to be given an autoscaler, but requests neither", id)
+		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s must request cpu or memory to be given an autoscaler, but requests neither; memory counts only with a memoryUtilization in its policy", id)
 	}
 	return hpa, nil
 }

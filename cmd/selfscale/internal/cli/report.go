@@ -60,6 +60,7 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 	flags.Int32Var(&most, "max", 0, "maxReplicas of that HPA (default: enough for every minute)")
 	flags.Int32Var(&cpuPercent, "cpu-percent", 0, "target CPU utilization of that HPA, in percent of the request (default 70)")
 	flags.DurationVar(&leadTime, "lead-time", 0, "time that their pods need from creation to Ready (default 2m)")
+	capacity := flags.Int32("peak-percent", 0, "capacity of a pod: the highest CPU usage at which it serves well, in percent of its request (default: from its HPA's target and its limit)")
 	return func() error {
 		server := o.Prometheus.Server
 		switch {
@@ -83,6 +84,9 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 		}
 		if flags.Changed("cpu-percent") {
 			a.CPUUtilization = &cpuPercent
+		}
+		if flags.Changed("peak-percent") {
+			a.PeakUtilization = capacity
 		}
 		if flags.Changed("lead-time") {
 			lead := schemas.Duration(leadTime)

@@ -62,14 +62,22 @@ func Run(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 	return err
 }
 
-func read(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, error) {
+func read(ctx context.Context, o *cli.UsageOptions, c cli.Console) (in *input, err error) {
 	switch {
 	case o.History != "":
-		return fromFile(ctx, o, c)
+		in, err = fromFile(ctx, o, c)
 	case o.Store != "":
-		return fromStore(ctx, o, c)
+		in, err = fromStore(ctx, o, c)
+	default:
+		in, err = fromCluster(ctx, o, c, time.Now())
 	}
-	return fromCluster(ctx, o, c, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range in.Workloads {
+		w.capacity = o.Autoscaler.PeakUtilization
+	}
+	return in, nil
 }
 
 // Report is the answer. Its JSON is that of -o json.
@@ -98,10 +106,11 @@ type Outcomes struct {
 
 // Outcome is what some days come to.
 type Outcome struct {
-	// BadMinutes is the number of minutes in which the Ready pods requested less than the
-	// demand.
+	// BadMinutes is the number of minutes in which the demand was more than the capacity
+	// of the Ready pods.
 	BadMinutes   int     `json:"badMinutes"`
 	ReplicaHours float64 `json:"replicaHours"`
+	PodStarts    int     `json:"podStarts"`
 	// Cost is in money, or 0 without prices.
 	Cost float64 `json:"cost,omitempty"`
 }
@@ -114,6 +123,10 @@ type Workload struct {
 	MinReplicas int32          `json:"minReplicas"`
 	MaxReplicas int32          `json:"maxReplicas"`
 	Targets     map[string]int `json:"targets"` // percent of the request, by resource
+	// CapacityPercent is the CPU usage that a pod is taken to serve, in percent of its request.
+	// Capacity says it with its reason.
+	CapacityPercent int    `json:"capacityPercent,omitempty"`
+	Capacity        string `json:"capacity,omitempty"`
 	// Days is the number of days whose usage is known.
 	Days int `json:"days"`
 	Outcomes
@@ -136,6 +149,8 @@ type Advice struct {
 	MinReplicas int32 `json:"minReplicas,omitempty"`
 	// StabilizationSeconds is the stabilization window for scaling down.
 	StabilizationSeconds int32 `json:"stabilizationSeconds,omitempty"`
+	// Apply says that self-scaling should set target and window, and give them back with its floors.
+	Apply bool `json:"apply,omitempty"`
 	// Skipped says that the workload was not replayed. Text says why.
 	Skipped bool `json:"skipped,omitempty"`
 }
@@ -208,6 +223,7 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 			cmp.Compare(b.Today.ReplicaHours, a.Today.ReplicaHours), cmp.Compare(a.of.label(), b.of.label()),
 		)
 	})
+	r.Notes = append(r.Notes, r.caveats()...)
 	return r, nil
 }
 
@@ -231,17 +247,21 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	if w.Left != "" {
 		return out, nil
 	}
-	s, err := savings.Of(w.replayed(in.From), from, in.To, tuning.PriceOf(o.Protection))
+	described := w.replayed(in.From)
+	if c, ok := described.Capacity[schemas.CPU]; ok {
+		out.CapacityPercent, out.Capacity = int(100*c.Share+.5), c.String()
+	}
+	s, err := savings.Of(described, from, in.To, tuning.PriceOf(o.Protection))
 	if err != nil {
 		return out, schemas.Errorf(schemas.CodeOf(err), "replay %s: %w", w.label(), err)
 	}
-	w.CPU, w.Memory, w.Replicas = nil, nil, nil // there may be a thousand workloads
+	w.CPU, w.Memory, w.Replicas, w.Ready = nil, nil, nil, nil // there may be a thousand workloads
 	out.saving, out.Days = s, s.Days
 	price := podPrice(w, o.Prices)
 	out.Outcomes = Outcomes{outcome(&s.Today, price), outcome(&s.Floors, price), outcome(&s.Advised, price), outcome(&s.Tuned, price)}
 	out.Advice = Advice{
 		Text: s.Advice.Text, SelfScaling: s.Advice.Floors, CPUPercent: int(100*s.Advice.Target + .5), MinReplicas: s.Advice.MinReplicas,
-		StabilizationSeconds: int32(s.Advice.Stabilization / time.Second), Skipped: s.Days == 0,
+		StabilizationSeconds: int32(s.Advice.Stabilization / time.Second), Apply: s.Advice.Apply, Skipped: s.Days == 0,
 	}
 	if m := s.Match; m.Compared > 0 {
 		share := 100 * m.Near / m.Compared
@@ -256,13 +276,14 @@ func podPrice(w *workload, p cli.Prices) float64 {
 }
 
 func outcome(t *replay.Totals, price float64) Outcome {
-	return Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), Cost: t.ReplicaHours() * price}
+	return Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), PodStarts: t.Starts, Cost: t.ReplicaHours() * price}
 }
 
 func (o *Outcomes) add(x *Outcomes) {
 	for _, p := range [][2]*Outcome{{&o.Today, &x.Today}, {&o.SelfScaling, &x.SelfScaling}, {&o.Advised, &x.Advised}, {&o.TunedHPA, &x.TunedHPA}} {
 		p[0].BadMinutes += p[1].BadMinutes
 		p[0].ReplicaHours += p[1].ReplicaHours
+		p[0].PodStarts += p[1].PodStarts
 		p[0].Cost += p[1].Cost
 	}
 }

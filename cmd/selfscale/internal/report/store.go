@@ -92,12 +92,8 @@ func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schem
 		var setup *schemas.Setup
 		if k, ok := slices.BinarySearchFunc(scaled, id, func(s samples.Scaled, id schemas.ComponentID) int { return s.Component.Compare(id) }); ok {
 			setup = scaled[k].Setup()
-			replicas := in.known(&w.Replicas)
-			for m, n := range scaled[k].Pods {
-				if n >= 0 {
-					replicas[m] = float32(n)
-				}
-			}
+			in.count(&w.Replicas, 0, scaled[k].Pods)
+			in.count(&w.Ready, 0, scaled[k].Ready)
 		}
 		var readings samples.Minutes
 		if k, ok := slices.BinarySearchFunc(minutes, id, func(m samples.Minutes, id schemas.ComponentID) int { return m.Component.Compare(id) }); ok {
@@ -110,11 +106,11 @@ func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schem
 			continue
 		}
 		w.MinReplicas, w.MaxReplicas, w.Targets, w.LeadTime = max(1, setup.MinReplicas), setup.MaxReplicas, setup.Utilization, time.Duration(setup.StartUp)
-		if setup.Others {
+		if w.CPULimit = setup.CPULimit; setup.Others {
 			w.Left = "it also scales on other metrics"
 		}
 		if w.Behavior, err = replay.ParseBehavior(setup.Behavior, hpa.DefaultConfig()); err != nil {
-			return fmt.Errorf("%s: %w", id, err)
+			w.Left = err.Error()
 		}
 		if w.wantsMemory() {
 			in.fill(&w.Memory, h.Series[schemas.Memory], readings.Memory, missing)

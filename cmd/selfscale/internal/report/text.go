@@ -23,7 +23,7 @@ const adviceWidth = 46
 const few = 20
 
 // badMinutes explains the most important column.
-const badMinutes = "bad min: minutes in which the Ready pods requested less than the demand"
+const badMinutes = "bad min: minutes in which the demand was more than the Ready pods serve"
 
 // write writes the report in one of its forms.
 func (r *Report) write(w io.Writer, form string) error {
@@ -52,7 +52,7 @@ func (r *Report) writeTable(w io.Writer) error {
 		if !x.Advice.Skipped {
 			cells = r.cells(&x.Outcomes, false)
 		}
-		t.Row(slices.Concat([]string{x.of.label(), strings.TrimSuffix(x.of.settings(), " cpu")}, cells, []string{x.Advice.Text})...)
+		t.Row(slices.Concat([]string{x.of.label(), strings.TrimSuffix(x.of.settings(), " cpu")}, cells, []string{x.verdict()})...)
 	}
 	t.Rule()
 	t.Row(append([]string{"total", ""}, r.cells(&r.Total, false)...)...)
@@ -88,7 +88,8 @@ func (r *Report) conclusion() string {
 	if r.Total.Today.ReplicaHours == 0 {
 		return "Nothing could be replayed. The reasons are in the table."
 	}
-	return fmt.Sprintf("With self-scaling and its advice: %s.\nAn HPA alone, tuned as often and as well: %s.", r.compared(&r.Total.Advised), r.compared(&r.Total.TunedHPA))
+	return fmt.Sprintf("With self-scaling and its advice: %s.\n%sAn HPA alone, tuned as often and as well: %s.\nPod starts: %d today, %d as advised.",
+		r.compared(&r.Total.Advised), r.bargains(), r.compared(&r.Total.TunedHPA), r.Total.Today.PodStarts, r.Total.Advised.PodStarts)
 }
 
 // compared compares an outcome with that of today, such as "82 % fewer bad minutes for 3 %
@@ -179,7 +180,7 @@ func (r *Report) writeCSV(w io.Writer) error {
 	for _, of := range []string{"today", "self_scaling", "advised", "tuned_hpa"} {
 		header = append(header, of+"_bad_minutes", of+"_replica_hours", of+"_cost")
 	}
-	lines := [][]string{append(header, "match_percent", "advice")}
+	lines := [][]string{append(header, "match_percent", "advice", "capacity_percent", "today_pod_starts", "advised_pod_starts")}
 	percent := func(p *int) string {
 		if p == nil {
 			return ""
@@ -205,7 +206,14 @@ func (r *Report) writeCSV(w io.Writer) error {
 			}
 			line = append(line, cells...)
 		}
-		lines = append(lines, append(line, percent(x.Match), x.Advice.Text))
+		pods := make([]string, 3)
+		if x.Capacity != "" {
+			pods[0] = strconv.Itoa(x.CapacityPercent)
+		}
+		if !x.Advice.Skipped {
+			pods[1], pods[2] = strconv.Itoa(x.Today.PodStarts), strconv.Itoa(x.Advised.PodStarts)
+		}
+		lines = append(lines, append(append(line, percent(x.Match), x.Advice.Text), pods...))
 	}
 	return out.WriteAll(lines)
 }

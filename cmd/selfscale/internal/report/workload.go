@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
-	"github.com/self-scaling/self-scaling/autoscaler/replay"
-	"github.com/self-scaling/self-scaling/autoscaler/savings"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -49,11 +47,17 @@ type workload struct {
 	// Requests are those of a pod, and LeadTime is the time that one needs to be Ready.
 	Requests schemas.Requests
 	LeadTime time.Duration
+	// CPULimit is that of a pod in cores, 0 for none. Capped means that CPU is what the pods have
+	// used, as in a file, and not yet their demand.
+	CPULimit float64
+	Capped   bool
+	// capacity is the capacity of a pod that the user states, in percent of its request, or nil.
+	capacity *int32
 	// Left explains why the workload cannot be replayed. It is otherwise "".
 	Left string
-	// CPU, Memory and Replicas have a value for each minute since the start of the input. NaN
+	// CPU, Memory, Replicas and Ready have a value for each minute since the start of the input. NaN
 	// is unknown. They are nil where nothing is known.
-	CPU, Memory, Replicas []float32
+	CPU, Memory, Replicas, Ready []float32
 }
 
 // label is the name in the table.
@@ -66,32 +70,6 @@ func (w *workload) settings() string {
 		if u, ok := w.Targets[r]; ok {
 			out += fmt.Sprintf(" at %.0f %% %s", 100*u, r)
 		}
-	}
-	return out
-}
-
-// trace returns usage as a replay wants it.
-func trace(start time.Time, values []float32) replay.Trace {
-	out := replay.Trace{Start: start, Values: make([]float64, len(values))}
-	for i, v := range values {
-		out.Values[i] = float64(v)
-	}
-	return out
-}
-
-// replayed returns the workload for a replay.
-func (w *workload) replayed(start time.Time) *savings.Workload {
-	out := &savings.Workload{Workload: replay.Workload{
-		Demand: map[schemas.Resource]replay.Trace{}, Requests: schemas.Requests{}, Utilization: w.Targets,
-		MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, StartUp: cmp.Or(w.LeadTime, schemas.DefaultPolicy().LeadTime), Behavior: w.Behavior,
-	}, Live: !strings.HasPrefix(w.Autoscaler, "ScaledObject/")}
-	// Memory does not move with the number of pods, unless the autoscaler scales on it.
-	for r := range w.Targets {
-		out.Requests[r] = w.Requests[r]
-		out.Demand[r] = trace(start, map[schemas.Resource][]float32{schemas.CPU: w.CPU, schemas.Memory: w.Memory}[r])
-	}
-	if w.Replicas != nil {
-		out.Replicas = trace(start, w.Replicas)
 	}
 	return out
 }
@@ -124,16 +102,8 @@ func (w *workload) check() {
 	if w.Left != "" {
 		return
 	}
-	for r := range w.Targets {
-		switch {
-		case !(w.Requests[r] > 0):
-			w.Left = fmt.Sprintf("its pods have no %s request", r)
-		case r == schemas.CPU && w.CPU == nil, r == schemas.Memory && w.Memory == nil:
-			w.Left = fmt.Sprintf("its %s usage is not known", r)
-		}
-	}
-	if len(w.Targets) == 0 {
-		w.Left = cmp.Or(w.Left, "its autoscaler scales on neither CPU nor memory")
+	if _, err := w.describe(time.Time{}); err != nil {
+		w.Left = err.Error()
 	}
 }
 
@@ -162,6 +132,13 @@ func (w *workload) add(in *input, s *schemas.Sample, step time.Duration) {
 	if s.Replicas != nil {
 		in.known(&w.Replicas)[first+minutes-1] = float32(*s.Replicas)
 	}
+	if s.CPULimit != nil {
+		w.CPULimit, w.Capped = *s.CPULimit, true
+	}
+	if s.Scaling != nil {
+		w.CPULimit = s.Scaling.Setup.CPULimit
+		in.count(&w.Ready, first, s.Scaling.Ready)
+	}
 	for r, v := range map[schemas.Resource]*float64{schemas.CPU: s.CPURequest, schemas.Memory: s.MemoryRequest} {
 		if v != nil && *v > 0 {
 			w.Requests[r] = *v // samples of a workload are in the order of time
@@ -178,4 +155,13 @@ func (in *input) known(values *[]float32) []float32 {
 		}
 	}
 	return *values
+}
+
+// count sets numbers of pods from a minute on. An unknown one is negative.
+func (in *input) count(values *[]float32, first int, pods []int32) {
+	for i, n := range pods {
+		if n >= 0 {
+			in.known(values)[first+i] = float32(n)
+		}
+	}
 }

@@ -50,9 +50,13 @@ func (r *Report) writeFiles(folder, protection string) (policies, patches int, e
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		if w.Advice.SelfScaling {
-			auto := schemas.Auto
+			auto, apply := schemas.Auto, schemas.TuningApply
+			settings := schemas.Settings{Mode: &auto, PeakUtilization: w.of.capacity}
+			if w.Advice.Apply {
+				settings.Tuning = &apply
+			}
 			s := service{w.of.ID.Namespace, w.of.ID.Service}
-			services[s] = append(services[s], v1alpha1.ComponentSettings{Name: w.of.ID.Component, Settings: schemas.Settings{Mode: &auto}})
+			services[s] = append(services[s], v1alpha1.ComponentSettings{Name: w.of.ID.Component, Settings: settings})
 		}
 		for name, patch := range w.patches(folder) {
 			if err := out.WriteFile(name, []byte(patch)); err != nil {
@@ -96,6 +100,7 @@ func policy(namespace, service, protection string, components []v1alpha1.Compone
 
 // patches returns the changes to the workload's own autoscaler by the name of their file. Each has
 // the command that applies it. The target is in a patch of its own, because it is in a list.
+// What self-scaling borrows is in no patch.
 func (w *Workload) patches(folder string) map[string]string {
 	kind, name, _ := strings.Cut(w.Autoscaler, "/")
 	out := map[string]string{}
@@ -116,7 +121,7 @@ func (w *Workload) patches(folder string) map[string]string {
 		}
 		fmt.Fprintf(&fields, "  %s: %d\n", field, n)
 	}
-	if n := w.Advice.StabilizationSeconds; n > 0 {
+	if n := w.Advice.StabilizationSeconds; n > 0 && !w.Advice.Apply && !schemas.NeedsFloors(n) {
 		behavior := "  behavior: {scaleDown: {stabilizationWindowSeconds: %d}}\n"
 		if keda {
 			behavior = "  advanced: {horizontalPodAutoscalerConfig: {behavior: {scaleDown: {stabilizationWindowSeconds: %d}}}}\n"
@@ -126,7 +131,7 @@ func (w *Workload) patches(folder string) map[string]string {
 	if fields.Len() > 0 {
 		add("", "merge", "spec:\n"+fields.String())
 	}
-	if n := w.Advice.CPUPercent; n > 0 {
+	if n := w.Advice.CPUPercent; n > 0 && !w.Advice.Apply {
 		value, field := fmt.Sprint(n), w.of.CPUField
 		if keda {
 			value = fmt.Sprintf("%q", value)

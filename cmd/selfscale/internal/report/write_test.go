@@ -1,11 +1,15 @@
 package report
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/yaml"
+
+	"github.com/self-scaling/self-scaling/schemas"
 )
 
 func TestAPatchSaysHowItIsApplied(t *testing.T) {
@@ -13,11 +17,11 @@ func TestAPatchSaysHowItIsApplied(t *testing.T) {
 	if got := w.patches("advice"); len(got) > 0 {
 		t.Errorf("without advice the patches are %v", got)
 	}
-	w.Advice = Advice{Text: "target 80 %", CPUPercent: 80, MinReplicas: 4, StabilizationSeconds: 60}
+	w.Advice = Advice{Text: "target 80 %", CPUPercent: 80, MinReplicas: 4, StabilizationSeconds: 900}
 	got := w.patches("advice")
 	want := map[string]any{
 		"patches/shop/web.yaml": map[string]any{"spec": map[string]any{
-			"minReplicas": 4., "behavior": map[string]any{"scaleDown": map[string]any{"stabilizationWindowSeconds": 60.}},
+			"minReplicas": 4., "behavior": map[string]any{"scaleDown": map[string]any{"stabilizationWindowSeconds": 900.}},
 		}},
 		"patches/shop/web-target.yaml": []any{map[string]any{"op": "replace", "path": w.of.CPUField, "value": 80.}},
 	}
@@ -46,5 +50,21 @@ func TestAPatchOfAScaledObjectHasItsOwnFields(t *testing.T) {
 	}
 	if text := got["patches/shop/web-target.yaml"]; !strings.Contains(text, `path: /spec/triggers/0/metadata/value, value: "80"`) || !strings.Contains(text, "change the 0") {
 		t.Errorf("the patch of the target is\n%s", text)
+	}
+}
+
+func TestWhatNeedsFloorsIsBorrowed(t *testing.T) {
+	capacity, folder := int32(150), filepath.Join(t.TempDir(), "out")
+	r := Report{Workloads: []Workload{{
+		Namespace: "shop", Name: "web", Autoscaler: "HorizontalPodAutoscaler/web",
+		of:     &workload{ID: schemas.ComponentID{Namespace: "shop", Service: "store", Component: "web"}, capacity: &capacity},
+		Advice: Advice{SelfScaling: true, Apply: true, CPUPercent: 80, StabilizationSeconds: 60},
+	}}}
+	if policies, patches, err := r.writeFiles(folder, "balanced"); policies != 1 || patches != 0 || err != nil {
+		t.Fatalf("%d policies and %d patches, %v; want a policy alone", policies, patches, err)
+	}
+	data, err := os.ReadFile(filepath.Join(folder, "policies", "shop", "store.yaml"))
+	if text := string(data); err != nil || !strings.Contains(text, "tuning: apply") || !strings.Contains(text, "peakUtilization: 150") {
+		t.Errorf("the policy is %s, %v; want tuning: apply and the stated capacity", text, err)
 	}
 }

@@ -1,0 +1,83 @@
+package report
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+const (
+	// calm is the most bad minutes a week of a calm workload.
+	calm = 5
+	// fits is the least match, in percent, at which a replay stands for the real pods.
+	fits = 70
+)
+
+// misses reports whether the replay is far from the pods that there really were.
+func (w *Workload) misses() bool { return w.Match != nil && *w.Match < fits }
+
+// verdict returns the advice with its warning.
+func (w *Workload) verdict() string {
+	if w.misses() {
+		return fmt.Sprintf("%s (doubtful: the replay matches %d %%)", w.Advice.Text, *w.Match)
+	}
+	return w.Advice.Text
+}
+
+// bargains returns a line for the restless workloads and one for the calm ones, which gain different
+// things. It is empty unless there are both.
+func (r *Report) bargains() string {
+	out := ""
+	for _, kind := range []string{"restless", "calm"} {
+		part, n := Report{Priced: r.Priced}, 0
+		for i := range r.Workloads {
+			if w := &r.Workloads[i]; !w.Advice.Skipped && (7*w.Today.BadMinutes <= calm*w.Days) == (kind == "calm") {
+				part.Total.add(&w.Outcomes)
+				n++
+			}
+		}
+		if n == 0 {
+			return ""
+		}
+		out += fmt.Sprintf("  %s: %s.\n", counted(n, kind+" workload", kind+" workloads"), part.compared(&part.Total.Advised))
+	}
+	return out
+}
+
+// caveats returns the notes on the capacities that were taken, and on replays that miss.
+func (r *Report) caveats() []string {
+	var notes, missed []string
+	taken := map[string][]string{}
+	for i := range r.Workloads {
+		w := &r.Workloads[i]
+		if w.Capacity != "" {
+			taken[w.Capacity] = append(taken[w.Capacity], w.of.label())
+		}
+		if w.misses() {
+			missed = append(missed, w.of.label())
+		}
+	}
+	for _, capacity := range slices.Sorted(maps.Keys(taken)) {
+		pod := "A pod"
+		if len(taken) > 1 {
+			pod += " of " + someOf(taken[capacity])
+		}
+		notes = append(notes, fmt.Sprintf("%s is taken to serve %s.", pod, capacity))
+	}
+	if len(notes) > 0 && r.Workloads[0].of.capacity == nil {
+		notes[len(notes)-1] += " --peak-percent states a capacity."
+	}
+	if len(missed) > 0 {
+		notes = append(notes, fmt.Sprintf("The replay misses the real pods of %s. Requests or autoscaler may have changed, or something else sets the replicas.", someOf(missed)))
+	}
+	return notes
+}
+
+// someOf names the first few of some workloads.
+func someOf(names []string) string {
+	if len(names) > 3 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:2], ", "), len(names)-2)
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,63 @@
+package report
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/autoscaler/savings"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// describe returns the workload for a replay, or says why there can be none.
+func (w *workload) describe(start time.Time) (*savings.Workload, error) {
+	policy := schemas.DefaultPolicy()
+	(&schemas.Settings{PeakUtilization: w.capacity}).Overlay(&policy)
+	usage := replay.Usage{Start: start, CPU: widen(w.CPU), Memory: widen(w.Memory), Pods: widen(w.Replicas), Ready: widen(w.Ready)}
+	described, err := replay.Describe(&schemas.Setup{
+		MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, Requests: w.Requests, CPULimit: w.CPULimit, Utilization: w.Targets,
+		Behavior: replay.SpellBehavior(w.Behavior), StartUp: schemas.Duration(w.LeadTime),
+	}, policy, usage)
+	if err != nil {
+		return nil, err
+	}
+	if w.Capped {
+		uncap(described.Demand[schemas.CPU].Values, usage.Pods, w.CPULimit, described.StartUp)
+	}
+	return &savings.Workload{Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Live: !strings.HasPrefix(w.Autoscaler, "ScaledObject/")}, nil
+}
+
+// replayed returns a workload that has passed its check, for a replay.
+func (w *workload) replayed(start time.Time) *savings.Workload {
+	out, _ := w.describe(start)
+	return out
+}
+
+func widen(values []float32) []float64 {
+	out := slices.Grow([]float64(nil), len(values))
+	for _, v := range values {
+		out = append(out, float64(v))
+	}
+	return out
+}
+
+// uncap turns the usage of pods with a CPU limit into their demand. Those that are older than their
+// start count as Ready, unless more was used than they can.
+func uncap(cpu, pods []float64, limit float64, startUp time.Duration) {
+	for i := range min(len(cpu), len(pods)) {
+		ready := pods[i]
+		for _, n := range pods[max(0, i-int(math.Ceil(startUp.Minutes()))):i] {
+			if n < ready {
+				ready = n
+			}
+		}
+		if cpu[i]*schemas.AtLimit > ready*limit {
+			ready = pods[i]
+		}
+		if ready > 0 {
+			cpu[i] = (&schemas.CPUReading{Ready: int32(ready), Usage: cpu[i], Warm: int32(ready), WarmUsage: cpu[i], Limit: limit}).Demand()
+		}
+	}
+}
