@@ -67,6 +67,7 @@ type History struct {
 	week     int
 	negative bool      // whether any value is below 0
 	from     int       // first index for which the profiles and differences below are filled
+	tested   int       // first index that tests of candidates look at
 	median5  []float64 // profile value for index i, made from the days before i; len(y)+period values
 	median14 []float64
 	smooth5  []float64 // the same, each value the mean of itself and its neighbours
@@ -124,6 +125,7 @@ func (h *History) Reset(y []float64, period, earliest int) {
 	h.rhythms.reset()
 	// A level looks back one period from the origin.
 	h.from = max(0, earliest-period)
+	h.tested = h.from
 	for _, v := range []*[]float64{&h.median5, &h.median14, &h.smooth5, &h.smooth14, &h.usual} {
 		*v = resize(*v, n+period)
 	}
@@ -151,6 +153,9 @@ func (h *History) Reset(y []float64, period, earliest int) {
 	subtract(h.weekly, y, h.usual, h.from)
 	h.lags.reset(y, period, h.from)
 }
+
+// Forget makes [History.Weigh] test no older origins than in a history with a later earliest one.
+func (h *History) Forget(earliest int) { h.tested = max(h.from, earliest-h.period) }
 
 // profile fills the medians of one phase from index first on. Each is a median over the
 // days before its index.

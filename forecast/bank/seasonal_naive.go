@@ -88,8 +88,8 @@ func lastSeason(usage []float64, period int) (season []float64, known int) {
 		}
 	}
 	known = len(values)
-	if known == 0 {
-		return season, 0
+	if known == 0 || known == period {
+		return season, known
 	}
 	median := orderstat.Median(values)
 	for i, v := range season {

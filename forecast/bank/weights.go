@@ -250,7 +250,7 @@ func (h *History) Weigh(t, horizon int) []BandWeights {
 	}
 	short := min(shortHorizon, horizon)
 	every := nearEvery(h.period)
-	earliest := max(h.from+min(h.period, t/2), 4)
+	earliest := max(h.tested+min(h.period, t/2), 4)
 	// The origins lie on a grid that does not depend on t. So the next forecasts of this
 	// series use the same ones.
 	newest, today := (t-4)/every*every, t/every*every

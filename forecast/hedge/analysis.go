@@ -26,6 +26,11 @@ type Analysis struct {
 // number of steps in a season. It reports false if the series has too few values to test
 // the candidates of the bank.
 func Analyse(s *schemas.Series, period, steps int) (*Analysis, bool) {
+	return analyse(s, period, steps, nil)
+}
+
+// analyse is [Analyse] with the history of a series that goes on, or nil.
+func analyse(s *schemas.Series, period, steps int, longer *bank.History) (*Analysis, bool) {
 	measured := s.Measured()
 	a := &Analysis{series: &measured, period: period, steps: steps}
 	// Without the newest values, the forecast begins where the values end, and its first steps
@@ -35,11 +40,11 @@ func Analyse(s *schemas.Series, period, steps int) (*Analysis, bool) {
 		a.silent = silent
 	}
 	var ok bool
-	if a.mean, ok = a.window(a.series, steps); !ok {
+	if a.mean, ok = a.window(a.series, steps, longer); !ok {
 		return nil, false
 	}
 	if p, ok := network.Peaks(a.series); ok {
-		if a.peaks, ok = a.window(p, min(steps, network.PeakHorizon)); ok {
+		if a.peaks, ok = a.window(p, min(steps, network.PeakHorizon), nil); ok {
 			a.max = p
 		}
 	}
@@ -47,12 +52,17 @@ func Analyse(s *schemas.Series, period, steps int) (*Analysis, bool) {
 }
 
 // window prepares the forecast from the newest value of a series.
-func (a *Analysis) window(s *schemas.Series, steps int) (*network.Window, bool) {
-	t := allTools.Get().(*tools)
-	defer allTools.Put(t)
+func (a *Analysis) window(s *schemas.Series, steps int, h *bank.History) (*network.Window, bool) {
 	at := s.Len() - a.silent
-	t.history.Reset(s.Mean[:at], a.period, bank.Earliest(at, a.period))
-	return network.NewWindow(t.history, s, a.period, at, a.silent+steps, schemas.DefaultLevels())
+	if h == nil || a.silent > 0 || at < a.period {
+		t := allTools.Get().(*tools)
+		defer allTools.Put(t)
+		h = t.history
+		h.Reset(s.Mean[:at], a.period, bank.Earliest(at, a.period))
+	} else {
+		h.Forget(bank.Earliest(at, a.period))
+	}
+	return network.NewWindow(h, s, a.period, at, a.silent+steps, schemas.DefaultLevels())
 }
 
 // tools are buffers that the next forecast reuses.

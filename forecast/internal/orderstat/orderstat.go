@@ -22,42 +22,64 @@ func Median(values []float64) float64 {
 	return (values[(n-1)/2] + values[n/2]) / 2
 }
 
-// mostRadix is how many values a radix sort takes: more than a backtest has residuals of
-// a day of quarter hours.
-const mostRadix = 1024
-
-// Sort puts values in order, which must not contain NaN. A radix sort by the upper half
-// of their bits leaves [slices.Sort] next to nothing to do: of the few hundred residuals
-// of a backtest, that takes a quarter of the time.
+// Sort puts values in order, which must not contain NaN. It spreads them over about as many bins as
+// there are values, which leaves next to nothing to compare: of the few hundred residuals of a
+// backtest, that takes a fraction of the time of [slices.Sort].
 func Sort(values []float64) {
-	if len(values) <= mostRadix {
-		var a, b [mostRadix]int64
-		from, to := a[:len(values)], b[:len(values)]
-		for i, v := range values {
-			from[i] = key(v) ^ math.MinInt64 // in the order of unsigned numbers
+	switch n := len(values); {
+	case n <= 256:
+		spread(values, make([]float64, 256), make([]uint16, 2*256+1), 3)
+	case n <= 1024:
+		spread(values, make([]float64, 1024), make([]uint16, 2*1024+1), 3)
+	default:
+		slices.Sort(values)
+	}
+}
+
+// spread sorts values with the given memory. Crowded bins are spread again, up to a depth.
+func spread(values, moved []float64, places []uint16, depth int) {
+	const crowded = 24
+	low, high := math.Inf(1), math.Inf(-1)
+	for _, v := range values {
+		if v < low {
+			low = v
 		}
-		for shift := 32; shift < 64; shift += 8 {
-			var place [256]uint16
-			for _, k := range from {
-				place[byte(k>>shift)]++
-			}
-			sum := uint16(0)
-			for digit, n := range place {
-				place[digit] = sum
-				sum += n
-			}
-			for _, k := range from {
-				digit := byte(k >> shift)
-				to[place[digit]] = k
-				place[digit]++
-			}
-			from, to = to, from
-		}
-		for i, k := range from {
-			values[i] = value(k ^ math.MinInt64)
+		if v > high {
+			high = v
 		}
 	}
-	slices.Sort(values)
+	scale := float64(2*len(values)) / (high - low)
+	if depth == 0 || !(scale > 0) || math.IsInf(scale, 0) {
+		slices.Sort(values)
+		return
+	}
+	places, moved = places[:2*len(values)+1], moved[:len(values)]
+	clear(places)
+	copy(moved, values)
+	for _, v := range moved {
+		places[int((v-low)*scale)]++
+	}
+	crowds, sum := make([][2]uint16, 0, 1024/crowded), uint16(0)
+	for bin, n := range places {
+		if n > crowded {
+			crowds = append(crowds, [2]uint16{sum, sum + n})
+		}
+		places[bin], sum = sum, sum+n
+	}
+	for _, v := range moved {
+		place := &places[int((v-low)*scale)]
+		values[*place] = v
+		*place++
+	}
+	for _, c := range crowds {
+		spread(values[c[0]:c[1]], moved, places, depth-1)
+	}
+	for i, v := range values {
+		for ; i > 0 && values[i-1] > v; i-- {
+			values[i] = values[i-1]
+		}
+		values[i] = v
+	}
 }
 
 // Quantile returns the quantile of level p of sorted values by linear
