@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
@@ -21,6 +22,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/plugins/manifest"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/embedded"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
 	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/forecast/train"
@@ -54,7 +56,7 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 	if err := o.Policy.Validate(); err != nil {
 		return err
 	}
-	catalog, err := readAutoscalers(o.HPA, o.Policy)
+	hpas, err := manifests.Read(o.HPA)
 	if err != nil {
 		return err
 	}
@@ -71,6 +73,11 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 	now, err := instant(o.Now, file)
 	if err != nil {
 		return err
+	}
+	catalog, notes := newAutoscalers(hpas, file.Summaries(), o.Policy)
+	notes = slices.Concat(file.Notes, notes)
+	for _, w := range slices.Concat(file.Warnings, calendars.Warnings()) {
+		notes = append(notes, "Warning: "+w)
 	}
 	out, err := output.Open(o.Out)
 	if err != nil {
@@ -98,7 +105,7 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 				id := r.Candidate.Component
 				known := look(r)
 				if len(known.floors) > 0 {
-					plan = append(plan, changes(id, known.floors, r.Decision.Policy.MinReplicas, now, catalog.of(id))...)
+					plan = append(plan, changes(id, known.floors, r.Decision.Policy.MinReplicas, now, catalog.of[id])...)
 				}
 				seen[id] = known
 			},
@@ -129,6 +136,9 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 	if err := out.Commit(); err != nil {
 		return err
 	}
+	if o.Output == cli.CSVOutput || o.Output == cli.JSONOutput { // they are for programs
+		fmt.Fprintln(c.Log, strings.Join(notes, "\n"))
+	}
 	switch o.Output {
 	case cli.CSVOutput:
 		return writePlan(c.Out, plan)
@@ -136,7 +146,7 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 		_, err := cli.WriteAnswer(c.Out, o.Output, cli.List[Change]{Items: append([]Change{}, plan...)})
 		return err
 	}
-	return tell(c.Out, file, now, results, seen, out.Path(), o.HPA != "")
+	return tell(c.Out, file, now, results, seen, out.Path(), slices.ContainsFunc(plan, func(c Change) bool { return c.Patch != "" }), notes...)
 }
 
 // instant returns the time of the decision: the requested time, or the end of

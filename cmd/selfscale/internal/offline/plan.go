@@ -2,16 +2,14 @@ package offline
 
 import (
 	"encoding/csv"
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"time"
 
-	autoscalingv2 "k8s.io/api/autoscaling/v2"
-
 	"github.com/self-scaling/self-scaling/autoscaler/framework/runtime"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -41,20 +39,13 @@ func floors(r *runtime.Result) []int32 {
 
 // changes returns the plan of a component: each change of its floor, and the return to its own
 // minReplicas at the end.
-func changes(id schemas.ComponentID, floors []int32, own int32, from time.Time, hpa *autoscalingv2.HorizontalPodAutoscaler) []Change {
+func changes(id schemas.ComponentID, floors []int32, own int32, from time.Time, hpa *manifests.Autoscaler) []Change {
 	var out []Change
 	for i, n := range append(slices.Clip(floors), own) {
 		if i > 0 && n == out[len(out)-1].MinReplicas {
 			continue
 		}
-		c := Change{Time: from.Add(time.Duration(i) * schemas.DefaultStep), Component: id, MinReplicas: n}
-		if hpa != nil {
-			c.Patch = "kubectl patch hpa " + hpa.Name
-			if hpa.Namespace != "" {
-				c.Patch += " -n " + hpa.Namespace
-			}
-			c.Patch += fmt.Sprintf(` --patch '{"spec":{"minReplicas":%d}}'`, n)
-		}
+		c := Change{Time: from.Add(time.Duration(i) * schemas.DefaultStep), Component: id, MinReplicas: n, Patch: patch(hpa, n)}
 		out = append(out, c)
 	}
 	return out

@@ -12,6 +12,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/framework/runtime"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/history"
 )
@@ -35,7 +36,7 @@ func look(r *runtime.Result) outlook {
 const columnsOfADay = 8
 
 // tell prints the plan.
-func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Result, seen map[schemas.ComponentID]outlook, out string, patches bool) error {
+func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Result, seen map[schemas.ComponentID]outlook, out string, patches bool, notes ...string) error {
 	columns := []cli.Column{
 		cli.Left("\ncomponent"),
 		cli.Right("\nhistory"),
@@ -99,9 +100,12 @@ func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Resu
 	if n := count[schemas.NoRequests]; n > 0 {
 		fmt.Fprintf(&text, "%s without requests: --cpu-request 250m or --memory-request 128Mi says what their pods request\n", counted(n, "component"))
 	}
+	for _, note := range notes {
+		fmt.Fprintln(&text, note)
+	}
 	if floors == 0 {
 		fmt.Fprintf(&text, "No component has a floor; the decisions and the store are in %s\n", out)
-		fmt.Fprintf(&text, "  selfscale history --store %s/%s\n", out, StoreDir)
+		fmt.Fprintf(&text, "  selfscale history --store %s\n", output.Word(out+"/"+StoreDir))
 	} else {
 		fmt.Fprintf(&text, "Each change of a floor is in %s/%s", out, PlanFile)
 		if patches {
@@ -111,7 +115,7 @@ func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Resu
 		if !patches {
 			text.WriteString("  kubectl get hpa -A -o yaml > hpa.yaml   # then add --hpa hpa.yaml, for your own bounds and targets, and for patches\n")
 		}
-		fmt.Fprintf(&text, "  selfscale forecast --store %s/%s\n", out, StoreDir)
+		fmt.Fprintf(&text, "  selfscale forecast --store %s\n", output.Word(out+"/"+StoreDir))
 	}
 	_, err := io.WriteString(w, text.String())
 	return err

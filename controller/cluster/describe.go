@@ -1,0 +1,128 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Description is the user's autoscaler of a workload, for a report or a plan. It is the same
+// whether the autoscaler is from the API server, a manifest or kube-state-metrics.
+type Description struct {
+	schemas.Setup
+	// Kind and Name are those of the object that people change: KEDA's ScaledObject, and not the
+	// HorizontalPodAutoscaler that it makes.
+	Kind, Name string
+	// Keeper names an operator that takes changes to the object back, or is "".
+	Keeper string
+	// Resources are those that it scales on, also if Utilization lacks one for want of a request.
+	Resources []schemas.Resource
+	// Container is the one container that all targets are for, or "" if they are for whole pods.
+	Container string
+	// CPUField is the path of the target CPU utilization in the object, or "".
+	CPUField string
+	// Left says why Setup is not all that decides, or is "".
+	Left string
+}
+
+// Describe returns the autoscaler of a workload, or nil if the user has none. Requests are those of
+// a pod or, if the result has a Container, of that.
+func (s *Autoscalers) Describe(target Ref, requests schemas.Requests) *Description {
+	users := s.Owner(target, requests).Users
+	if len(users) == 0 {
+		return nil
+	}
+	user := users[0]
+	d := &Description{Kind: user.Object.GetKind(), Name: user.Object.GetName()}
+	owner := metav1.GetControllerOfNoCopy(user.Object)
+	switch {
+	case user.UnderKEDA() && owner != nil:
+		d.Kind, d.Name = "ScaledObject", owner.Name
+	case user.UnderKEDA():
+		d.Kind, d.Name = "ScaledObject", cmp.Or(user.Object.GetLabels()[labelScaledObject], strings.TrimPrefix(d.Name, "keda-hpa-"))
+	case owner != nil:
+		d.Keeper = owner.Kind + "/" + owner.Name
+	}
+	alone := NewAutoscalers()
+	alone.Add(user.Resource, d.read(user))
+	setup, _ := alone.Setup(target, requests, nil)
+	d.Setup = *setup
+	if len(users) > 1 {
+		d.Left = "it has several autoscalers"
+	}
+	d.Others = d.Left != ""
+	return d
+}
+
+// read notes the metrics of an autoscaler. It returns a copy whose targets for the one container
+// are those of pods, and whose behavior is where a HorizontalPodAutoscaler has it.
+func (d *Description) read(a *Autoscaler) *unstructured.Unstructured {
+	keda, list := a.Resource == ScaledObjectResource, "metrics"
+	if keda {
+		list = "triggers"
+	}
+	var containers []string
+	var plain []any
+	for i, m := range a.metrics() { // they are copies
+		kind := texts(m)["type"]
+		field := strings.ToLower(kind[:min(1, len(kind))]) + kind[min(1, len(kind)):]
+		name, container, path := texts(m, field)["name"], texts(m, field)["container"], field+"/target/averageUtilization"
+		if keda {
+			name, container, path = kind, texts(m, "metadata")["containerName"], "metadata/value"
+		}
+		plain = append(plain, m)
+		r := schemas.Resource(name)
+		if !slices.Contains(schemas.PodResources(), r) {
+			d.Left = cmp.Or(d.Left, "it also scales on "+Printable(cmp.Or(texts(m, field, "metric")["name"], name, kind)))
+			continue
+		}
+		if containers = append(containers, container); !slices.Contains(d.Resources, r) {
+			d.Resources = append(d.Resources, r)
+		}
+		if r == schemas.CPU && !a.UnderKEDA() {
+			d.CPUField = cmp.Or(d.CPUField, fmt.Sprintf("/spec/%s/%d/%s", list, i, path))
+		}
+		if unstructured.RemoveNestedField(m, "metadata", "containerName"); !keda {
+			m["type"], m["resource"] = "Resource", m[field]
+		}
+	}
+	out := a.Object.DeepCopy()
+	spec, _ := out.Object["spec"].(map[string]any)
+	if behavior, ok, _ := unstructured.NestedMap(spec, "advanced", "horizontalPodAutoscalerConfig", "behavior"); ok {
+		spec["behavior"] = behavior
+	}
+	switch containers = slices.Compact(containers); {
+	case len(containers) > 1:
+		d.Left = cmp.Or(d.Left, "it also scales on container "+Printable(slices.Max(containers)))
+	case len(containers) == 1 && containers[0] != "":
+		d.Container, spec[list] = containers[0], plain
+	}
+	return out
+}
+
+// Printable returns a name from outside for a message. It is in quotes if a terminal would not show
+// it as it is.
+func Printable(name string) string {
+	if quoted := fmt.Sprintf("%.253q", name); quoted[1:len(quoted)-1] != name {
+		return quoted
+	}
+	return name
+}
+
+// Targets returns the workloads that have an autoscaler of the user, sorted.
+func (s *Autoscalers) Targets() []Ref {
+	var out []Ref
+	for _, list := range s.byTarget {
+		if slices.ContainsFunc(list, func(a *Autoscaler) bool { return !a.Owned() }) {
+			out = append(out, list[0].Target())
+		}
+	}
+	slices.SortFunc(out, Ref.compare)
+	return out
+}
