@@ -265,6 +265,8 @@ type Names struct {
 	// Metrics are the metrics that the autoscalers of components scale on. See
 	// [Autoscalers.Metric].
 	Metrics map[schemas.ComponentID]*Metrics
+	// Workloads are those of the components.
+	Workloads map[schemas.ComponentID]Named
 }
 
 // Names returns the names of the components of a scope.
@@ -278,12 +280,12 @@ func (c *Client) Names(ctx context.Context, scope Scope) (*Names, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Names{components: map[Ref]schemas.ComponentID{}, parents: map[Ref]*parent{}, Metrics: map[schemas.ComponentID]*Metrics{}}
+	out := &Names{components: map[Ref]schemas.ComponentID{}, parents: map[Ref]*parent{}, Metrics: map[schemas.ComponentID]*Metrics{}, Workloads: map[schemas.ComponentID]Named{}}
 	for _, f := range all {
 		if f.ref.Kind == "" {
 			continue
 		}
-		out.components[f.ref.plain()] = f.id
+		out.components[f.ref.plain()], out.Workloads[f.id] = f.id, w.named(f)
 		if all, _ := scalers.forecastable(f.ref); len(all) > 0 {
 			out.Metrics[f.id] = &Metrics{all, largest(all)}
 		}

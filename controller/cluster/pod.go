@@ -61,6 +61,7 @@ type Pod struct {
 	Owner  *metav1.OwnerReference
 
 	placement placement
+	podLevel  bool // it sets resources as a whole
 }
 
 // Scaled has the state of a component's workload and autoscaler.
@@ -155,7 +156,7 @@ func newPod(id schemas.ComponentID, p *corev1.Pod) *Pod {
 	out := &Pod{
 		Component: id, Namespace: p.Namespace, Name: p.Name, Created: p.CreationTimestamp.Time,
 		Running:  p.Status.Phase == corev1.PodRunning,
-		Requests: PodRequests(&p.Spec), Limits: PodLimits(&p.Spec), placement: placementOf(p),
+		Requests: PodRequests(&p.Spec), Limits: PodLimits(&p.Spec), placement: placementOf(p), podLevel: p.Spec.Resources != nil,
 		Labels: p.Labels, Owner: metav1.GetControllerOfNoCopy(p),
 	}
 	if out.Owner != nil {

@@ -95,7 +95,7 @@ func (l Login) Client(dial func(ctx context.Context, network, address string) (n
 }
 
 // Labels select the series of one cluster where a server has those of several, as in
-// cluster=eu-1.
+// cluster=eu-1. The value - selects those without the label.
 type Labels map[string]string
 
 // Set adds labels from a text such as cluster=eu-1,replica=a.
@@ -131,7 +131,11 @@ func (l *Labels) Type() string { return "LABEL=VALUE" }
 func (l Labels) matchers() string {
 	var out strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(l)) {
-		fmt.Fprintf(&out, ",%s=%q", name, l[name])
+		value := l[name]
+		if value == absent {
+			value = ""
+		}
+		fmt.Fprintf(&out, ",%s=%q", name, value)
 	}
 	return out.String()
 }

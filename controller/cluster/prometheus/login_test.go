@@ -89,7 +89,7 @@ func TestLabelsAreInEverySelector(t *testing.T) {
 
 // Servers that fail in the ways that people meet. Each gives one message with a remedy.
 func TestServersThatDoNotAnswerAsTheyShould(t *testing.T) {
-	const usage = `{"status":"success"%s,"data":{"resultType":"matrix","result":[{"metric":{"namespace":"ns","owner_kind":"Deployment","owner_name":"shop-web"},"values":[[%d,"1"]]}]}}`
+	const usage = `{"status":"success"%s,"data":{"resultType":"matrix","result":[{"metric":{"namespace":"ns","pod":"a","container":"a","says":"request","resource":"cpu","owner_kind":"Deployment","owner_name":"shop-web"},"values":[[%d,"1"]]}]}}`
 	to := midnight.Add(24 * time.Hour)
 	span := func(r *http.Request) time.Duration {
 		start, _ := strconv.ParseFloat(r.Form.Get("start"), 64)
@@ -138,8 +138,12 @@ func TestServersThatDoNotAnswerAsTheyShould(t *testing.T) {
 				if err := r.ParseForm(); err != nil {
 					t.Error(err)
 				}
-				if strings.Contains(r.Form.Get("query"), "unless") && tt.error == "" {
-					fmt.Fprint(w, none) // no reading lacks a pod
+				if strings.HasSuffix(r.URL.Path, "/query") && tt.error == "" {
+					fmt.Fprint(w, strings.Replace(none, "matrix", "vector", 1))
+					return
+				}
+				if query := r.Form.Get("query"); (strings.Contains(query, "deletion") || strings.Contains(query, "kube_replicaset")) && tt.error == "" {
+					fmt.Fprint(w, none)
 					return
 				}
 				tt.answer(w, r)
@@ -150,6 +154,7 @@ func TestServersThatDoNotAnswerAsTheyShould(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			s.Pausing(func(time.Duration) {})
 			got, err := collect(t, s, midnight, to)
 			if tt.error != "" {
 				if schemas.CodeOf(err) != tt.code || !strings.Contains(err.Error(), tt.error) {

@@ -82,9 +82,13 @@ func TestServerAnswersForWeeks(t *testing.T) {
 		t.Errorf("%d buckets were compared, want nearly all of %d", valid, days*96)
 	}
 	// The pod of nginx is Ready from the second day on, but its usage is known
-	// from the third.
+	// from the third. On the first day, nginx is asleep.
 	for at, x := range got["ns/nginx/nginx"] {
-		if at.Before(begin.Add(48*time.Hour)) && x.CPU != nil {
+		if at.Before(begin.Add(24 * time.Hour)) {
+			if x.CPU == nil || x.CPU.Max != 0 {
+				t.Fatalf("%s: %+v, want 0 without pods", at, x.CPU)
+			}
+		} else if at.Before(begin.Add(48*time.Hour)) && x.CPU != nil {
 			t.Fatalf("%s: %+v, want none before it was measured", at, x.CPU)
 		}
 	}

@@ -40,6 +40,10 @@ func answer(t *testing.T, f func(query string, start, end time.Time) (int, strin
 			}
 			return time.Unix(int64(v), 0).UTC()
 		}
+		if strings.HasSuffix(r.URL.Path, "/query") {
+			fmt.Fprint(w, strings.Replace(none, "matrix", "vector", 1))
+			return
+		}
 		code, body := f(r.Form.Get("query"), at("start"), at("end"))
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(code)
@@ -50,6 +54,7 @@ func answer(t *testing.T, f func(query string, start, end time.Time) (int, strin
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.Pausing(func(time.Duration) {})
 	return s
 }
 
@@ -90,9 +95,12 @@ func connect(t *testing.T, more ...string) *cluster.Client {
 const none = `{"status":"success","data":{"resultType":"matrix","result":[]}}`
 
 func matrix(values ...string) string {
-	return `{"status":"success","data":{"resultType":"matrix","result":[{"metric":{"namespace":"ns","owner_kind":"Deployment","owner_name":"shop-web"},"values":[` + strings.Join(values, ",") + `]},
-{"metric":{"namespace":"ns","owner_kind":"Deployment","owner_name":"unknown"},"values":[[0,"1"]]}]}}`
+	return `{"status":"success","data":{"resultType":"matrix","result":[{"metric":{"namespace":"ns","pod":"shop-web-6b-x2x4z","container":"a"},"values":[` + strings.Join(values, ",") + `]},
+{"metric":{"namespace":"ns","pod":"unknown"},"values":[[0,"1"]]}]}}`
 }
+
+// isCPU reports whether a query is that for the usage of CPU.
+func isCPU(query string) bool { return strings.Contains(query, "cpu) (irate(") }
 
 func collect(t *testing.T, s *prometheus.Source, from, to time.Time) ([]schemas.Sample, error) {
 	var out []schemas.Sample
@@ -113,14 +121,8 @@ func TestTheQueriesAreAsDocumented(t *testing.T) {
 	}
 	queries := s.Queries(step)
 	for i, parts := range [][]string{
-		{
-			`sum by (namespace, pod_group) (label_replace(max by (namespace, pod, container) (`,
-			`rate(container_cpu_usage_seconds_total{container!="",container!="POD",namespace=~"a|b\\.c"}[3m])`,
-		},
-		{
-			`min_over_time(kube_pod_status_ready{condition="true",namespace=~"a|b\\.c"}[5m]) == 1`,
-			`unless on (namespace, pod) rate(container_cpu_usage_seconds_total{`,
-		},
+		{`max by (namespace, pod, container, cpu) (irate(container_cpu_usage_seconds_total{container!="",container!="POD",namespace=~"a|b\\.c"}[2m30s]))`},
+		{`last_over_time(kube_pod_status_ready{condition="true",`, `namespace=~"a|b\\.c"}[1m16s])`},
 	} {
 		for _, want := range parts {
 			if !strings.Contains(queries[i].Text, want) {
@@ -131,27 +133,17 @@ func TestTheQueriesAreAsDocumented(t *testing.T) {
 }
 
 func TestReadingsBecomeBucketsNamedByTheirStart(t *testing.T) {
-	s := answer(t, func(query string, start, end time.Time) (int, string) {
+	s := answer(t, func(query string, _, _ time.Time) (int, string) {
 		at := func(minute int, v string) string {
 			return fmt.Sprintf("[%d,%q]", midnight.Add(time.Duration(minute)*time.Minute).Unix(), v)
 		}
-		if strings.Contains(query, "unless") {
-			return 200, none
-		}
-		usage := strings.HasPrefix(query, "sum by")
-		first := midnight.Add(step)
-		if usage {
-			first = midnight.Add(time.Minute)
-		}
 		switch {
-		case !start.Equal(first) || !end.Equal(midnight.Add(4*step)):
-			t.Errorf("asked from %s to %s", start, end)
-		case usage && strings.Contains(query, "cpu"):
+		case isCPU(query):
 			return 200, matrix(at(0, "9"), at(1, "1"), at(14, "2"), at(15, "1.5"), at(16, "NaN"), at(30, "-Inf"), at(46, ".25"), at(60, ".75"), at(61, "9"))
-		case strings.HasPrefix(query, "count by"):
-			return 200, matrix(at(15, "3"), at(45, "4"))
-		case strings.Contains(query, `resource="memory"`):
-			return 200, matrix(at(15, "1000"))
+		case strings.Contains(query, "status_phase"):
+			return 200, matrix(at(15, "1"), at(45, "1"))
+		case strings.Contains(query, "resource_requests"):
+			return 200, strings.Replace(matrix(at(15, "1000"), at(45, "2000")), `"pod"`, `"says":"request","resource":"memory","pod"`, 1)
 		}
 		return 200, none
 	})
@@ -160,7 +152,7 @@ func TestReadingsBecomeBucketsNamedByTheirStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := schemas.ComponentID{Namespace: "ns", Service: "shop", Component: "web"}
-	three, four, request := int32(3), int32(4), 1000.
+	one, request, resized := int32(1), 1000., 2000.
 	minutes := func(known map[int]float64) map[schemas.Resource]schemas.Readings {
 		out := make(schemas.Readings, step/time.Minute)
 		for i := range out {
@@ -172,10 +164,10 @@ func TestReadingsBecomeBucketsNamedByTheirStart(t *testing.T) {
 		return map[schemas.Resource]schemas.Readings{schemas.CPU: out}
 	}
 	want := []schemas.Sample{
-		{Component: id, Start: midnight, CPU: &schemas.Usage{Mean: 1.5, Max: 2, Count: 3}, Replicas: &three, MemoryRequest: &request,
+		{Component: id, Start: midnight, CPU: &schemas.Usage{Mean: 1.5, Max: 2, Count: 3}, Replicas: &one, MemoryRequest: &request,
 			Minutes: minutes(map[int]float64{0: 1, 13: 2, 14: 1.5})},
 		// In the second bucket no reading is a number: it is as if there were none.
-		{Component: id, Start: midnight.Add(2 * step), Replicas: &four},
+		{Component: id, Start: midnight.Add(2 * step), Replicas: &one, MemoryRequest: &resized},
 		{Component: id, Start: midnight.Add(3 * step), CPU: &schemas.Usage{Mean: .5, Max: .75, Count: 2}, Minutes: minutes(map[int]float64{0: .25, 14: .75})},
 	}
 	if diff := cmp.Diff(want, got, cmpopts.EquateNaNs()); diff != "" {
@@ -213,7 +205,7 @@ func TestTheMetricsOfAutoscalersAreRead(t *testing.T) {
 	}
 	want := []schemas.Sample{{Component: schemas.ComponentID{Namespace: "ns", Service: "shop", Component: "web"}, Start: midnight,
 		Custom: &schemas.Metric{Name: "the largest of http_requests, sessions (in pods)", Target: 1, Usage: &schemas.Usage{Mean: 4, Max: 5, Count: 2}}}}
-	if diff := cmp.Diff(want, got); diff != "" {
+	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(schemas.Sample{}, "Scaling")); diff != "" {
 		t.Errorf("samples (-want +got):\n%s", diff)
 	}
 }
@@ -223,14 +215,14 @@ func TestABackfillIsGentle(t *testing.T) {
 	for _, tt := range []struct {
 		workloads, queries int // the queries are those for 60 hours
 	}{
-		{0, 7 + 3*9},
-		{100, 7 + 3*9},
-		{1000, 7 + 5*9},
+		{0, 4 * 10},
+		{100, 4 * 12},
+		{1000, 11 * 12},
 	} {
 		t.Run(fmt.Sprintf("%d workloads", tt.workloads), func(t *testing.T) {
 			var series []string
 			for i := range tt.workloads {
-				series = append(series, fmt.Sprintf(`{"metric":{"namespace":"ns","owner_kind":"Deployment","owner_name":"c%d"},"values":[]}`, i))
+				series = append(series, fmt.Sprintf(`{"metric":{"namespace":"ns","pod":"c%d"},"values":[]}`, i))
 			}
 			body := `{"status":"success","data":{"resultType":"matrix","result":[` + strings.Join(series, ",") + `]}}`
 			var mu sync.Mutex
@@ -238,7 +230,7 @@ func TestABackfillIsGentle(t *testing.T) {
 			covered := map[string]time.Duration{}
 			s := answer(t, func(query string, start, end time.Time) (int, string) {
 				every := step
-				if strings.HasPrefix(query, "sum by") {
+				if isCPU(query) {
 					every = time.Minute
 				}
 				mu.Lock()
@@ -246,11 +238,14 @@ func TestABackfillIsGentle(t *testing.T) {
 				running++
 				most = max(most, running)
 				largest = max(largest, tt.workloads*int(end.Sub(start)/every+1))
-				if !strings.Contains(query, "unless") { // which has the first instant, too
-					covered[query] += end.Sub(start) + every
+				if strings.Contains(query, "resource_requests") { // others have some minutes around, too
+					covered[query] += end.Sub(start)
 				}
 				mu.Unlock()
 				defer func() { mu.Lock(); running--; mu.Unlock() }()
+				if !isCPU(query) {
+					return 200, none
+				}
 				return 200, body
 			})
 			if _, err := collect(t, s, midnight, midnight.Add(60*time.Hour)); err != nil {
@@ -280,10 +275,10 @@ func TestAChunkThatIsTooLargeIsHalved(t *testing.T) {
 			return 422, `{"status":"error","errorType":"execution","error":"query processing would load too many samples into memory in query execution"}`
 		}
 		if !strings.Contains(query, "kube_pod_status_phase") {
-			return 200, matrix()
+			return 200, none
 		}
 		var values []string
-		for at := start; !at.After(end); at = at.Add(step) {
+		for at := start.Truncate(step).Add(2 * step); !at.After(end); at = at.Add(step) {
 			buckets[at]++
 			values = append(values, fmt.Sprintf(`[%d,"1"]`, at.Unix()))
 		}
@@ -310,6 +305,7 @@ func TestErrorsSayWhoMustAct(t *testing.T) {
 		want       schemas.Code
 	}{
 		{"a server that is starting", "unavailable", 503, schemas.CodeUnavailable},
+		{"a server that stays busy", "", 429, schemas.CodeUnavailable},
 		{"a query that it cannot read", "bad_data", 400, schemas.CodeInvalidConfig},
 		{"a bucket that is too large even alone", "execution", 422, schemas.CodeUnavailable},
 	} {
@@ -395,76 +391,68 @@ status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
 }
 
 // The pods of a Deployment have the names of its ReplicaSets, which come and go.
-func TestThePodsOfAWorkloadAreFoundByTheirNames(t *testing.T) {
-	asked := 0
-	at := func(minute int, v string) string {
-		return fmt.Sprintf("[%d,%q]", midnight.Add(time.Duration(minute)*time.Minute).Unix(), v)
-	}
-	s := answer(t, func(query string, _, _ time.Time) (int, string) {
-		series := func(kind, group, values string) string {
-			return fmt.Sprintf(`{"metric":{"namespace":"ns","pod_group":%q},%q:%s}`, group, kind, values)
-		}
-		switch {
-		case strings.HasPrefix(query, "group by"):
-			asked++
-			var owners []string
-			for _, x := range [][3]string{
-				{"shop-web-6b", "Deployment", "shop-web"}, {"shop-web-7c", "Deployment", "shop-web"},
-				{"nginx", "Deployment", "nginx"}, {"nginx", "DaemonSet", "nginx"}, // they cannot be told apart
-			} {
-				owners = append(owners, fmt.Sprintf(`{"metric":{"namespace":"ns","pod_group":%q,"owner_kind":%q,"owner_name":%q},"value":[0,"1"]}`, x[0], x[1], x[2]))
+func TestThePodsOfAWorkloadAreFoundByTheirOwners(t *testing.T) {
+	s := answer(t, func(query string, start, end time.Time) (int, string) {
+		var all []string
+		series := func(v int, labels string, args ...any) {
+			var values []string
+			for at := start; !at.After(end); at = at.Add(time.Minute) {
+				if v != 2 || !at.Equal(midnight.Add(20*time.Minute)) {
+					values = append(values, fmt.Sprintf(`[%d,"%d"]`, at.Unix(), v))
+				}
 			}
-			return 200, `{"status":"success","data":{"resultType":"vector","result":[` + strings.Join(owners, ",") + `]}}`
-		case strings.Contains(query, "container_cpu") && strings.Contains(query, "unless"):
-			// A Ready pod had no reading when it was looked for.
-			return 200, `{"status":"success","data":{"resultType":"matrix","result":[` + series("values", "shop-web-7c", "["+at(20, "1")+"]") + `]}}`
-		case strings.Contains(query, "container_cpu"):
-			var old, young []string
-			for m := 1; m <= 30; m++ {
-				old, young = append(old, at(m, "1")), append(young, at(m, "2"))
-			}
-			return 200, `{"status":"success","data":{"resultType":"matrix","result":[` + series("values", "shop-web-6b", "["+strings.Join(old, ",")+"]") + "," +
-				series("values", "shop-web-7c", "["+strings.Join(young, ",")+"]") + "," + series("values", "nginx", "["+strings.Join(old, ",")+"]") + `]}}`
+			all = append(all, fmt.Sprintf(`{"metric":{"namespace":"ns",%s},"values":[%s]}`, fmt.Sprintf(labels, args...), strings.Join(values, ",")))
 		}
-		return 200, none
+		// The API server knows the first ReplicaSet, and Prometheus the second.
+		for i, p := range [][3]string{{"a", "ReplicaSet", "shop-web-1"}, {"b", "ReplicaSet", "old"}, {"shop-web-6b-x2x4z", "DaemonSet", "shop-web-6b"}} {
+			switch {
+			case isCPU(query):
+				series(i+1, `"pod":%q,"container":"a"`, p[0])
+			case strings.Contains(query, "last_over_time(kube_pod_owner"), strings.Contains(query, "kube_pod_status_"):
+				series(1, `"pod":%q,"owner_kind":%q,"owner_name":%q`, p[0], p[1], p[2])
+			case strings.Contains(query, "kube_replicaset_owner"):
+				series(1, `"replicaset":"old","owner_kind":"Deployment","owner_name":"shop-web"`)
+			}
+		}
+		return 200, `{"status":"success","data":{"resultType":"matrix","result":[` + strings.Join(all, ",") + `]}}`
 	})
 	got, err := collect(t, s, midnight, midnight.Add(2*step))
 	if err != nil || len(got) != 2 {
 		t.Fatalf("%d samples, %v; want 2", len(got), err)
 	}
-	if asked != 1 {
-		t.Errorf("the owners were asked for %d times, want once", asked)
-	}
-	for i, count := range []int32{15, 5} { // not the ten minutes around the twentieth
+	for i, count := range []int32{15, 14} { // in the twentieth minute, a Ready pod has no reading
 		if diff := cmp.Diff(&schemas.Usage{Mean: 3, Max: 3, Count: count}, got[i].CPU); diff != "" {
 			t.Errorf("CPU of bucket %d (-want +got):\n%s", i, diff)
 		}
 	}
 }
 
-// A Deployment whose ReplicaSets have no known owner, as where kube_replicaset_owner
-// lacks, is one component all the same.
-func TestTheReadingsOfSeveralOwnersAreAddedUp(t *testing.T) {
-	s := answer(t, func(query string, _, _ time.Time) (int, string) {
-		if !strings.HasPrefix(query, "sum by") || !strings.Contains(query, "cpu") {
-			return 200, none
-		}
-		series := func(kind, name, values string) string {
-			return fmt.Sprintf(`{"metric":{"namespace":"ns","owner_kind":%q,"owner_name":%q},"values":[%s]}`, kind, name, values)
-		}
-		at := func(minute int, v string) string {
-			return fmt.Sprintf("[%d,%q]", midnight.Add(time.Duration(minute)*time.Minute).Unix(), v)
-		}
-		return 200, `{"status":"success","data":{"resultType":"matrix","result":[` +
-			series("Deployment", "shop-web", at(1, "1")+","+at(2, "1")+","+at(4, "1")) + "," +
-			series("ReplicaSet", "shop-web-1", at(2, "2")+","+at(3, "3")+","+at(4, "-Inf")) + `]}}`
-	})
-	got, err := collect(t, s, midnight, midnight.Add(step))
-	if err != nil || len(got) != 1 {
-		t.Fatalf("%d samples, %v; want 1", len(got), err)
+func TestARefusalIsTriedAgain(t *testing.T) {
+	refusals := make(chan int, 3)
+	for _, code := range []int{429, 502, 500} {
+		refusals <- code
 	}
-	if diff := cmp.Diff(&schemas.Usage{Mean: 7. / 3, Max: 3, Count: 3}, got[0].CPU); diff != "" {
-		t.Errorf("CPU (-want +got):\n%s", diff)
+	close(refusals)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.FormValue("query") == "" {
+			t.Error("a request has lost its query")
+		}
+		code := <-refusals
+		if code == 429 {
+			w.Header().Set("Retry-After", "7")
+		}
+		w.WriteHeader(max(code, 200))
+		fmt.Fprint(w, `{"status":"success","data":{"resultType":"vector","result":[{"metric":{},"value":[0,"1"]}]}}`)
+	}))
+	defer server.Close()
+	s, err := prometheus.New(server.URL, nil, prometheus.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var pauses []time.Duration
+	s.Pausing(func(d time.Duration) { pauses = append(pauses, d) })
+	if err := s.Check(t.Context(), midnight); err != nil || fmt.Sprint(pauses) != "[7s 1s 2s]" {
+		t.Errorf("%v after the pauses %v, want success after 7s, 1s and 2s", err, pauses)
 	}
 }
 

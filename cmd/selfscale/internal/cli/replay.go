@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -102,9 +103,17 @@ best ones are at the lower left.`,
 // readPolicy reads a ScalingPolicy.
 func readPolicy(path string) (TriedPolicy, error) {
 	out := TriedPolicy{Name: filepath.Base(path)}
-	data, err := os.ReadFile(path)
+	file, err := os.Open(path)
 	if err != nil {
 		return out, err
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, 1<<20+1))
+	if err != nil {
+		return out, err
+	}
+	if len(data) > 1<<20 {
+		return out, schemas.Errorf(schemas.CodeInvalidConfig, "%s must have at most 1 MiB, but has more", path)
 	}
 	if err := yaml.UnmarshalStrict(data, &out.ScalingPolicy); err != nil {
 		return out, schemas.Errorf(schemas.CodeInvalidConfig, "%s must be a %s: %w", path, v1alpha1.Kind, err)

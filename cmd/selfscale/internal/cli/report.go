@@ -18,6 +18,8 @@ type UsageOptions struct {
 	History string
 	// File says what the file does not.
 	File history.Options
+	// HPA is a file with the autoscalers of the components in History, or "".
+	HPA string
 	// Store is the folder or URL of a store with usage, or "".
 	Store string
 	// Prometheus is the server that knows the usage of the cluster. Without a name, it is searched
@@ -53,6 +55,7 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 	flags.StringVarP(&o.Selector, "selector", "l", "", "`labels` of the HorizontalPodAutoscalers, such as team=shop")
 	flags.StringVar(&o.History, "history", "", "`file` with the usage, instead of a cluster's")
 	registerFile(flags, &o.File)
+	flags.StringVar(&o.HPA, "hpa", "", "`file` with the HorizontalPodAutoscalers of the components in --history, in YAML or JSON")
 	flags.StringVar(&o.Store, "store", "", "folder or URL of the store of an installation, to read the usage that it has measured")
 	flags.IntVar(&o.Days, "days", 14, "days of usage to read; the first week is only learned from")
 	flags.BoolVar(&o.Anew, "anew", false, "read all days again; the days that an earlier report has read are otherwise kept in the user's cache folder")
@@ -70,6 +73,8 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 			return usagef(cmd, "--store must not be given together with --history or --prometheus: the usage is in one place")
 		case server != "" && !strings.Contains(server, "://") && strings.Count(server, "/") != 1:
 			return usagef(cmd, "--prometheus must be a URL such as http://prometheus.example.org:9090, or a Service as namespace/name, but is %q", server)
+		case o.HPA != "" && o.History == "":
+			return usagef(cmd, "--hpa must be given together with --history: a cluster and a store know their autoscalers")
 		case all && len(o.Namespaces) > 0:
 			return usagef(cmd, "--namespace and --all-namespaces must not be given together")
 		case o.Days < minReportDays || o.Days > maxReportDays:

@@ -34,7 +34,7 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 	in.From = in.To.Add(-time.Duration(o.Days) * day)
 	looking := c.Progress.Stage("looking for autoscalers", 0)
 	defer looking.Done()
-	refs, refused := in.workloadsOf(ctx, o, &scope)
+	found, refused := in.workloadsOf(ctx, o, &scope)
 	if refused != nil && o.Selector != "" {
 		return nil, refused
 	}
@@ -44,60 +44,120 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 	}
 	defer server.Close()
 	in.Source, in.Origin = server.Name, origin
-	options := prometheus.Options{Scope: scope, HTTP: server.HTTP, Labels: o.Prometheus.Labels, Log: slog.New(slog.NewTextHandler(c.Log, nil))}
-	if refused != nil {
-		source, err := prometheus.New(server.URL, nil, options)
-		if err != nil {
-			return nil, err
-		}
-		if refs, err = in.described(ctx, source, now); err != nil {
-			return nil, fmt.Errorf("%w (and the autoscalers cannot be read from the API server: %w)", err, refused)
-		}
-		in.Notes = append(in.Notes, fmt.Sprintf("The autoscalers are those that kube-state-metrics describes, without their behavior, because the API server could not be asked: %v.", refused))
+	// What the source would log is in the notes.
+	options := prometheus.Options{
+		Scope: scope, HTTP: server.HTTP, Labels: o.Prometheus.Labels, Log: slog.New(slog.DiscardHandler), WithoutMemory: true, WithoutRequests: true, Estimate: true,
+		Names: func(context.Context) (*cluster.Names, error) { return found.names(), nil },
 	}
-	options.Names = func(context.Context) (*cluster.Names, error) { return cluster.NewNames(refs), nil }
-	options.WithoutMemory = !slices.ContainsFunc(in.Workloads, (*workload).wantsMemory)
-	options.WithoutRequests = true
-	options.Scope.Namespaces = in.namespaces(scope.Namespaces)
 	source, err := prometheus.New(server.URL, nil, options)
 	if err != nil {
 		return nil, err
 	}
+	if refused != nil {
+		if found, err = in.described(ctx, source, now); err != nil {
+			return nil, fmt.Errorf("%w (and the autoscalers cannot be read from the API server: %w)", err, refused)
+		}
+		in.Notes = append(in.Notes, fmt.Sprintf("The autoscalers are those that kube-state-metrics describes, without their behavior, because the API server could not be asked: %v.", refused))
+	}
 	if len(in.Workloads) == 0 {
 		return nil, schemas.Errorf(schemas.CodeNotFound, "there is no workload with a HorizontalPodAutoscaler in %s", cmp.Or(strings.Join(o.Namespaces, ", "), "the cluster"))
 	}
-	if refused != nil || slices.ContainsFunc(in.Workloads, (*workload).lacksRequests) {
-		requests, err := source.Requests(ctx, now)
-		if err != nil {
-			return nil, err
-		}
-		for _, w := range in.Workloads {
-			for r, v := range requests[w.ID] {
-				w.Requests[r] = cmp.Or(w.Requests[r], v)
-			}
-		}
-	}
-	looking.Done()
-	if err := in.read(ctx, source, o.Anew, c); err != nil {
+	if err := found.complete(ctx, source, now); err != nil {
 		return nil, err
 	}
-	return in, in.trim(ctx, source)
+	findings := source.Findings()
+	options.WithoutMemory = !slices.ContainsFunc(in.Workloads, (*workload).wantsMemory)
+	if source, err = prometheus.New(server.URL, nil, options); err != nil {
+		return nil, err
+	}
+	looking.Done()
+	if err := in.read(ctx, source, o.Anew, findings, c); err != nil {
+		return nil, err
+	}
+	in.Notes = append(in.Notes, findings.Sentences()...)
+	if err := in.trim(ctx, source); err != nil {
+		return nil, err
+	}
+	in.explain(o.Days)
+	return in, nil
 }
 
-// maxNamespaces is the largest number of namespaces that a query names.
-const maxNamespaces = 100
+// scaled has workloads and their autoscalers.
+type scaled struct {
+	scalers   *cluster.Autoscalers
+	workloads map[cluster.Ref]*workload
+	// unordered says that the order of an autoscaler's metrics is not known.
+	unordered bool
+}
 
-// namespaces returns the namespaces of the workloads, so that the server does not add up those of
-// all others. It returns own if there are too many.
-func (in *input) namespaces(own []string) []string {
-	found := map[string]bool{}
+// scaledBy gives a workload its autoscaler.
+func (w *workload) scaledBy(d *cluster.Description) {
+	w.Autoscaler, w.MinReplicas, w.MaxReplicas = d.Kind+"/"+d.Name, max(1, d.MinReplicas), d.MaxReplicas
+	w.Targets, w.Container, w.CPUField, w.Left = d.Utilization, d.Container, d.CPUField, cmp.Or(w.Left, d.Left)
+	var err error
+	if w.Behavior, err = replay.ParseBehavior(d.Behavior, hpa.DefaultConfig()); err != nil {
+		w.Left = err.Error()
+	}
+	for _, r := range d.Resources {
+		if !(w.Requests[r] > 0) {
+			w.Left = cmp.Or(w.Left, fmt.Sprintf("no %s request of its pods is known", r))
+		}
+	}
+}
+
+// names returns the workloads for a source of usage.
+func (s *scaled) names() *cluster.Names {
+	ids := map[cluster.Ref]schemas.ComponentID{}
+	for ref, w := range s.workloads {
+		ids[ref] = w.ID
+	}
+	names := cluster.NewNames(ids)
+	for ref, w := range s.workloads {
+		names.Workloads[w.ID] = cluster.Named{Ref: ref, Setup: &schemas.Setup{CPULimit: w.CPULimit}, Requests: w.Requests, CPULimit: w.CPULimit, Container: w.Container}
+	}
+	return names
+}
+
+// complete describes the workloads. It asks Prometheus for requests that the API server has not
+// told, such as those of a LimitRange or of one container.
+func (s *scaled) complete(ctx context.Context, source *prometheus.Source, now time.Time) (err error) {
+	var sizes map[schemas.ComponentID]prometheus.Size
+	lacking := false
+	for ref, w := range s.workloads {
+		d := s.scalers.Describe(ref, nil)
+		if w.Container = d.Container; w.Container != "" || w.Requests == nil {
+			w.Requests, w.CPULimit = schemas.Requests{}, 0
+		}
+		lacking = lacking || slices.ContainsFunc(d.Resources, func(r schemas.Resource) bool { return w.Requests[r] == 0 })
+	}
+	if lacking {
+		sizes, err = source.Sizes(ctx, now)
+	}
+	for ref, w := range s.workloads {
+		for r, v := range sizes[w.ID].Requests {
+			w.Requests[r] = cmp.Or(w.Requests[r], v)
+		}
+		w.CPULimit = cmp.Or(w.CPULimit, sizes[w.ID].CPULimit)
+		if w.scaledBy(s.scalers.Describe(ref, w.Requests)); s.unordered && len(w.Targets) > 1 {
+			w.CPUField = ""
+		}
+	}
+	return err
+}
+
+// explain adds notes on what was read. Days is the number of those that were asked for.
+func (in *input) explain(days int) {
+	if read := int(in.To.Sub(in.From) / day); read < days {
+		in.Notes = append(in.Notes, fmt.Sprintf("The usage begins on %s, which leaves %d of %d days: the workloads are new, or the retention of the server is that short.", in.From.Format(time.DateOnly), read, days))
+	}
 	for _, w := range in.Workloads {
-		found[w.Namespace] = true
+		if slices.Contains(w.Replicas, 0) && w.Left == "" {
+			in.Notes = append(in.Notes, fmt.Sprintf("%s is scaled to 0 at times. All columns count its minReplicas then, so that it has cost less than they show.", w.label()))
+		}
+		if w.Container != "" && w.Left == "" {
+			in.Notes = append(in.Notes, fmt.Sprintf("%s scales on its container %s. Usage, requests and prices are those of that container.", w.label(), cluster.Printable(w.Container)))
+		}
 	}
-	if len(found) > maxNamespaces {
-		return own
-	}
-	return slices.Sorted(maps.Keys(found))
 }
 
 // connect returns a way to the server with the usage, and its origin, see [input]. A URL needs no
@@ -137,7 +197,7 @@ func connect(ctx context.Context, o *cli.UsageOptions) (server *monitoring.Conne
 }
 
 // workloadsOf adds the workloads of the API server that have an autoscaler.
-func (in *input) workloadsOf(ctx context.Context, o *cli.UsageOptions, scope *cluster.Scope) (map[cluster.Ref]schemas.ComponentID, error) {
+func (in *input) workloadsOf(ctx context.Context, o *cli.UsageOptions, scope *cluster.Scope) (*scaled, error) {
 	if _, err := labels.Parse(o.Selector); err != nil {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "--selector must be a label selector such as team=shop, but is %q: %w", o.Selector, err)
 	}
@@ -168,36 +228,37 @@ func (in *input) workloadsOf(ctx context.Context, o *cli.UsageOptions, scope *cl
 	if err != nil {
 		return nil, err
 	}
-	refs := map[cluster.Ref]schemas.ComponentID{}
+	out := &scaled{scalers: scalers, workloads: map[cluster.Ref]*workload{}}
+	var without []string
 	for _, x := range components {
-		user := x.Owner.User
-		if user == nil || selected != nil && !selected[x.ID.Namespace+"/"+user.String()] {
+		if len(x.Owner.Users) == 0 && selected == nil {
+			without = append(without, x.ID.String())
+		}
+		if !slices.ContainsFunc(x.Owner.Users, func(a *cluster.Autoscaler) bool { return selected == nil || selected[x.ID.Namespace+"/"+a.String()] }) {
 			continue
 		}
-		bounds := user.Bounds()
-		w := &workload{
-			ID: x.ID, Namespace: x.ID.Namespace, Name: x.Target.Name, Autoscaler: user.String(),
-			MinReplicas: max(1, bounds.Min), MaxReplicas: bounds.Max, Targets: user.Utilization(x.Requests),
-			Requests: maps.Clone(x.Requests), LeadTime: x.LeadTime, CPUField: cpuField(user),
-		}
-		if setup, _ := scalers.Setup(x.Ref(), x.Requests, nil); setup != nil {
-			if w.Behavior, err = replay.ParseBehavior(setup.Behavior, hpa.DefaultConfig()); err != nil {
-				return nil, fmt.Errorf("%s/%s: %w", w.Namespace, user, err)
-			}
-		}
-		switch metric, others := scalers.Metric(x.Ref()); {
-		case len(x.Owner.Users) > 1:
-			w.Left = "it has several autoscalers"
-		case metric != nil:
-			w.Left = "it also scales on " + metric.Name
-		case len(others) > 0:
-			name, _, _ := strings.Cut(others[0], " of ")
-			w.Left = "it also scales on " + name
-		}
-		in.Workloads = append(in.Workloads, w)
-		refs[x.Ref()] = x.ID
+		w := &workload{ID: x.ID, Namespace: x.ID.Namespace, Name: x.Target.Name, Requests: maps.Clone(x.Requests), CPULimit: x.Limits[schemas.CPU], LeadTime: x.LeadTime}
+		w.Left = x.Target.Hindrance() // an installation would set no floor
+		in.Workloads, out.workloads[x.Ref()] = append(in.Workloads, w), w
 	}
-	return refs, nil
+	if without != nil {
+		in.Notes = append(in.Notes, "Without an HPA, and so not replayed: "+strings.Join(without, ", ")+".")
+	}
+	if idle := out.idle(scope); idle != nil && selected == nil {
+		in.Notes = append(in.Notes, "HPAs without usage, because their workload is not found: "+strings.Join(idle, ", ")+".")
+	}
+	return out, nil
+}
+
+// idle names the autoscalers of none of the workloads.
+func (s *scaled) idle(scope *cluster.Scope) (out []string) {
+	names := s.names()
+	for _, t := range s.scalers.Targets() {
+		if _, ok := names.Component(t.Namespace, t.Kind, t.Name); !ok && (len(scope.Namespaces) > 0 || !strings.HasPrefix(t.Namespace, "kube-")) {
+			out = append(out, t.Namespace+"/"+s.scalers.Describe(t, nil).Name)
+		}
+	}
+	return out
 }
 
 // labelled returns the autoscalers with labels, by namespace, kind and name, or nil without a
@@ -233,51 +294,44 @@ func labelled(ctx context.Context, client *cluster.Client, selector string, name
 	return out, nil
 }
 
-// ofKEDA is what the names of the autoscalers begin with that KEDA makes of its ScaledObjects. It
-// takes changes to them back.
-const ofKEDA = "keda-hpa-"
-
 // described adds the workloads whose autoscalers Prometheus knows.
-func (in *input) described(ctx context.Context, source *prometheus.Source, now time.Time) (map[cluster.Ref]schemas.ComponentID, error) {
-	all, err := source.Autoscalers(ctx, now)
+func (in *input) described(ctx context.Context, source *prometheus.Source, now time.Time) (*scaled, error) {
+	scalers, skipped, err := source.Scalers(ctx, now)
 	if err != nil {
 		return nil, err
 	}
-	refs := map[cluster.Ref]schemas.ComponentID{}
-	for _, a := range all {
-		w := &workload{
-			ID: schemas.ComponentID{Namespace: a.Namespace, Service: a.Target.Name, Component: a.Target.Name}, Namespace: a.Namespace, Name: a.Target.Name,
-			Autoscaler: "HorizontalPodAutoscaler/" + a.Name, MinReplicas: max(1, a.MinReplicas), MaxReplicas: max(1, a.MinReplicas, a.MaxReplicas),
-			Targets: a.Utilization, Amounts: a.Amount, Requests: schemas.Requests{},
+	out := &scaled{scalers: scalers, workloads: map[cluster.Ref]*workload{}, unordered: true}
+	taken := map[schemas.ComponentID]bool{}
+	for _, t := range scalers.Targets() {
+		w := &workload{ID: schemas.ComponentID{Namespace: t.Namespace, Service: t.Name, Component: t.Name}, Namespace: t.Namespace, Name: t.Name}
+		if taken[w.ID] {
+			skipped = append(skipped, fmt.Errorf("%s %s has the name of another workload", cluster.Printable(t.Kind), w.label()))
+			continue
 		}
-		if name, ok := strings.CutPrefix(a.Name, ofKEDA); ok {
-			w.Autoscaler = "ScaledObject/" + name
-		}
-		if len(a.Others) > 0 {
-			w.Left = "it also scales on " + a.Others[0]
-		}
-		in.Workloads = append(in.Workloads, w)
-		refs[a.Target] = w.ID
+		in.Workloads, out.workloads[t], taken[w.ID] = append(in.Workloads, w), w, true
 	}
-	return refs, nil
+	for _, err := range skipped {
+		if len(in.Workloads) == 0 {
+			return nil, schemas.WithCode(schemas.CodeInvalidConfig, err)
+		}
+		in.Notes = append(in.Notes, fmt.Sprintf("Left out: %v.", err))
+	}
+	return out, nil
 }
 
 // read reads the usage of all workloads. Days that an earlier report has read are not asked for
 // again, unless anew is true.
-func (in *input) read(ctx context.Context, source *prometheus.Source, anew bool, c cli.Console) error {
+func (in *input) read(ctx context.Context, source *prometheus.Source, anew bool, findings prometheus.Findings, c cli.Console) error {
 	earlier := keptOf(in)
 	earlier.tidy(in.To)
 	var missing []time.Time
 	for at := in.From; at.Before(in.To); at = at.Add(day) {
-		if anew || !earlier.load(in, at) {
+		if anew || !earlier.load(in, at, findings) {
 			missing = append(missing, at)
 		}
 	}
 	if len(missing) == 0 {
 		return nil
-	}
-	if err := source.OneCluster(ctx, in.To); err != nil {
-		return err
 	}
 	stage := c.Progress.Stage(fmt.Sprintf("reading %s from %s", counted(len(missing), "day", "days"), in.Source), len(missing))
 	defer stage.Fail()
@@ -289,7 +343,7 @@ func (in *input) read(ctx context.Context, source *prometheus.Source, anew bool,
 	keep := func(until time.Time) {
 		for ; done < len(missing) && missing[done].Before(until); done++ {
 			if source.Lacking() == "" {
-				earlier.save(in, missing[done])
+				earlier.save(in, missing[done], source.Findings())
 			}
 		}
 		stage.Set(done, len(missing))
@@ -313,6 +367,7 @@ func (in *input) read(ctx context.Context, source *prometheus.Source, anew bool,
 		keep(end)
 	}
 	stage.Done()
+	maps.Copy(findings, source.Findings())
 	if warning := source.Lacking(); warning != "" {
 		in.Notes = append(in.Notes, fmt.Sprintf("The usage may lack data, so that the next report reads it again. The server says: %s", warning))
 	}
@@ -323,7 +378,7 @@ func (in *input) read(ctx context.Context, source *prometheus.Source, anew bool,
 func (in *input) trim(ctx context.Context, source *prometheus.Source) error {
 	first := -1
 	for _, w := range in.Workloads {
-		if i := slices.IndexFunc(w.CPU, func(v float32) bool { return v == v }); i >= 0 && (first < 0 || i < first) {
+		if i := slices.IndexFunc(w.CPU, func(v float32) bool { return v > 0 }); i >= 0 && (first < 0 || i < first) {
 			first = i
 		}
 	}
@@ -331,12 +386,15 @@ func (in *input) trim(ctx context.Context, source *prometheus.Source) error {
 		if err := source.Check(ctx, in.To); err != nil {
 			return err
 		}
+		if causes := source.Findings().Sentences(); causes != nil {
+			return schemas.Errorf(schemas.CodeInvalidConfig, "%s has no whole minute of CPU usage. %s", in.Source, strings.Join(causes, " "))
+		}
 		return schemas.Errorf(schemas.CodeInvalidConfig, "%s has no CPU usage of any of the %d workloads with an autoscaler, such as %s: it must scrape the cluster that they run in", in.Source, len(in.Workloads), in.Workloads[0].label())
 	}
 	drop := first - first%(24*60)
 	in.From = in.From.Add(time.Duration(drop) * time.Minute)
 	for _, w := range in.Workloads {
-		for _, values := range []*[]float32{&w.CPU, &w.Memory, &w.Replicas} {
+		for _, values := range w.series() {
 			if *values != nil {
 				*values = (*values)[drop:]
 			}

@@ -69,38 +69,35 @@ func server(t *testing.T, queries *atomic.Int32) string {
 			}
 			return int64(v)
 		}
-		if strings.Contains(query, "unless") {
-			fmt.Fprint(w, `{"status":"success","data":{"resultType":"matrix","result":[]}}`) // no reading lacks a pod
+		cpu := strings.Contains(query, "cpu) (irate(")
+		if strings.Contains(query, "container_memory") {
+			t.Errorf("asked for %s", query)
+		}
+		if !cpu && !strings.Contains(query, "kube_pod_status_") && !strings.Contains(query, "kube_pod_owner") && !strings.Contains(query, "resource_requests") {
+			fmt.Fprint(w, `{"status":"success","data":{"resultType":"matrix","result":[]}}`)
 			return
 		}
 		var values []string
 		for at := number("start"); at <= number("end"); at += number("step") {
-			v := 0.
+			v := 1.
 			switch {
-			case strings.HasPrefix(query, "sum by") && strings.Contains(query, "container_cpu"):
+			case cpu:
 				if v = 1 + float64(at/60%5)/10; at%86400 > 8*3600 && at%86400 <= 18*3600 {
 					v += 8
 				}
-			case strings.HasPrefix(query, "max by") && strings.Contains(query, `resource="cpu"`):
+			case strings.Contains(query, "resource_requests"):
 				v = .5
-			case strings.HasPrefix(query, "max by"):
-				v = 1 << 30
-			case strings.HasPrefix(query, "count by"):
-				v = 5
-			default:
-				t.Errorf("asked for %s", query)
 			}
 			values = append(values, fmt.Sprintf(`[%d,"%g"]`, at, v))
 		}
-		fmt.Fprintf(w, `{"status":"success","data":{"resultType":"matrix","result":[{"metric":{"namespace":"shop","owner_kind":"Deployment","owner_name":"web"},"values":[%s]}]}}`, strings.Join(values, ","))
+		fmt.Fprintf(w, `{"status":"success","data":{"resultType":"matrix","result":[{"metric":{"namespace":"shop","pod":"web-a","container":"a","says":"request","resource":"cpu","owner_kind":"Deployment","owner_name":"web"},"values":[%s]}]}}`, strings.Join(values, ","))
 	}))
 	t.Cleanup(s.Close)
 	return s.URL
 }
 
-// The numbers of queries for the first hour and for a day. The usage of a day is asked for in two
-// parts.
-const anHour, aDay = 3, 4
+// The numbers of queries for the first hour, which has those for the owners of pods, and for a day.
+const anHour, aDay = 11, 9
 
 // clusters are those of a server whose pods have the label cluster.
 const clusters = `{"metric":{"cluster":"eu-1"},"value":[0,"7"]}`
@@ -111,7 +108,7 @@ func described(query string) string {
 		return fmt.Sprintf(`{"metric":{"namespace":"shop","horizontalpodautoscaler":%q%s},"value":[0,%q]}`, hpa, labels, value)
 	}
 	switch {
-	case strings.Contains(query, "count by (cluster)") && !strings.Contains(query, `cluster="`):
+	case strings.Contains(query, "count without") && !strings.Contains(query, `cluster="`):
 		return clusters
 	case strings.Contains(query, "_info{"):
 		return one("web-scaler", `,"scaletargetref_kind":"Deployment","scaletargetref_name":"web"`, "1") + "," + one("gate", `,"scaletargetref_kind":"Deployment","scaletargetref_name":"gate"`, "1")
@@ -148,9 +145,8 @@ func TestAClusterIsReportedOnWithoutWritingToIt(t *testing.T) {
 			t.Errorf("the report lacks %q:\n%s", want, whole)
 		}
 	}
-	// The clusters of the server, an hour, 13 days, and the last 23 hours: CPU, pods without a reading,
-	// and replicas. No usage of memory, and no requests, which the API server knows.
-	const asked = 1 + anHour + 14*aDay
+	// An hour, 13 days, and the last 23 hours.
+	const asked = anHour + 14*aDay
 	if n := queries.Load(); n != asked {
 		t.Errorf("Prometheus was asked %d times, want %d", n, asked)
 	}
@@ -204,7 +200,8 @@ func TestAnInterruptedReportGoesOn(t *testing.T) {
 	var broken atomic.Bool
 	broken.Store(true)
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if broken.Load() && queries.Load() >= 1+anHour+6*aDay {
+		if broken.Load() && queries.Load() >= anHour+6*aDay {
+			w.Header().Set("Retry-After", "3600")
 			http.Error(w, "gone", http.StatusBadGateway)
 			return
 		}
@@ -222,7 +219,7 @@ func TestAnInterruptedReportGoesOn(t *testing.T) {
 	}
 	// Six days and an hour had been read: an hour, seven days, and the last 23 hours are left. A query
 	// of the interrupted report may still have been on its way.
-	if n := queries.Load() - before; n < 1+anHour+8*aDay || n > 2+anHour+8*aDay {
+	if n := queries.Load() - before; n < anHour+8*aDay || n > 2+anHour+8*aDay {
 		t.Errorf("asked %d times after the interruption, want only for the rest", n)
 	}
 }
@@ -249,7 +246,7 @@ func TestAReportNeverShowsTheDaysOfAnotherCluster(t *testing.T) {
 	}
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch query := r.FormValue("query"); {
-		case strings.Contains(query, "count by (cluster)") && !strings.Contains(query, `cluster="`):
+		case strings.Contains(query, "count without") && !strings.Contains(query, `cluster="`):
 			fmt.Fprintf(w, `{"status":"success","data":{"resultType":"vector","result":[%s,{"metric":{"cluster":"us-1"},"value":[0,"7"]}]}}`, clusters)
 		case strings.Contains(query, `cluster="nosuch"`):
 			queries.Add(1)
@@ -289,13 +286,13 @@ func TestAReportNeverShowsTheDaysOfAnotherCluster(t *testing.T) {
 	if err := os.WriteFile(tenant, []byte("http_headers: {X-Scope-OrgID: {values: [shop]}}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const all = anHour + 14*aDay
+	const all = 15 * aDay
 	for _, tt := range []struct {
 		cluster, login string
-		asked          int32 // at least all, or none
+		asked          int32 // at least so many, or none
 		want           string
 	}{
-		{"", "", 0, "has the pods of 2 clusters, such as eu-1 and us-1: name yours with --prometheus-label cluster=eu-1"},
+		{"", "", 1, "has the pods of 2 clusters, such as eu-1 and us-1: name yours with --prometheus-label cluster=eu-1"},
 		{"eu-1", "", all, "switch on"},
 		{"us-1", "", all, "switch on"},
 		{"eu-1", "", 0, "switch on"},

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -9,13 +10,18 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/history"
 )
 
-// fromFile reads the usage of a file. All components have the autoscaler that the options
-// describe.
+// fromFile reads the usage of a file. A component has its autoscaler in the file of --hpa, or
+// else the one that the options describe.
 func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, error) {
+	hpas, err := manifests.Read(o.HPA)
+	if err != nil {
+		return nil, err
+	}
 	reading := c.Progress.Stage("reading "+o.History, 0)
 	defer reading.Done()
 	options := o.File
@@ -32,16 +38,38 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 	if !in.From.Before(in.To) {
 		return nil, tooShort(in)
 	}
+	components := file.Summaries()
+	autoscalers, notes := hpas.Match(components)
+	in.Notes = slices.Concat(file.Notes, notes)
+	for _, w := range file.Warnings {
+		in.Notes = append(in.Notes, "Warning: "+w)
+	}
 	all := map[schemas.ComponentID]*workload{}
-	err = file.Samples(ctx, in.From, in.To, file.Step, func(s *schemas.Sample) error {
-		w := all[s.Component]
-		if w == nil {
-			id := s.Component
-			w = &workload{ID: id, Name: id.String(), Requests: schemas.Requests{}}
-			all[id] = w
-			in.Workloads = append(in.Workloads, w)
+	for _, x := range components {
+		w := &workload{ID: x.Component, Name: x.Component.String(), Requests: x.Requests}
+		if a := autoscalers[w.ID]; a != nil {
+			w.Namespace, w.Name = a.Workload.Namespace, a.Workload.Name
+			w.scaledBy(a.Description)
 		}
-		w.add(in, s, file.Step)
+		// A few rows must not take the memory of weeks.
+		if in.Workloads = append(in.Workloads, w); x.Known >= day/2 {
+			all[w.ID] = w
+		} else {
+			w.Left = "the file has less than a day of it"
+		}
+	}
+	if len(all) == 0 {
+		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: the usage of a component must cover at least 3 whole days, but none has the rows of one, from %s to %s",
+			in.Source, file.From.Format(time.DateOnly), file.To.Format(time.DateOnly))
+	}
+	var last *workload
+	err = file.Samples(ctx, in.From, in.To, file.Step, func(s *schemas.Sample) error {
+		if last == nil || last.ID != s.Component {
+			last = all[s.Component]
+		}
+		if last != nil {
+			last.add(in, s, file.Step)
+		}
 		return nil
 	})
 	if err != nil {
@@ -52,7 +80,12 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 	}
 	requested := false
 	for _, w := range in.Workloads {
-		if w.assume(&o.Autoscaler); w.Requests[schemas.CPU] > 0 {
+		if w.Autoscaler == "" {
+			w.assume(&o.Autoscaler)
+		} else {
+			w.LeadTime = time.Duration(*cmp.Or(o.Autoscaler.LeadTime, new(schemas.Duration)))
+		}
+		if w.Requests[schemas.CPU] > 0 {
 			requested = true
 		} else {
 			w.Left = "the file has no CPU request of its pods, which --cpu-request names"
@@ -61,7 +94,9 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 	if !requested {
 		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: must say what CPU a pod requests, but does not: name it with --cpu-request, such as --cpu-request 250m", in.Source)
 	}
-	in.Notes = append(in.Notes, "The file has no autoscalers. "+assumed)
+	if hpas == nil {
+		in.Notes = append(in.Notes, "The file has no autoscalers. "+assumed)
+	}
 	if file.Step > time.Minute {
 		in.Notes = append(in.Notes, fmt.Sprintf("The usage is known every %d minutes. Shorter peaks are not in it, so that there were more bad minutes than all columns show.", file.Step/time.Minute))
 	}

@@ -6,12 +6,14 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
+	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
 )
 
 // kept is a folder with the usage that was read from a server, one file for each day. A report
@@ -22,10 +24,19 @@ type kept string
 // maxAge is the age of a day from which on no report reads it.
 const maxAge = 100 * day
 
-// keptDay is the usage of a workload on a day.
+// keptDay has the [workload.series] of all workloads on a day, and what was found about them.
 type keptDay struct {
-	CPU, Memory, Replicas []float32
+	Series   [][4][]float32
+	Findings prometheus.Findings
 }
+
+// series returns all values by the minute.
+func (w *workload) series() [4]*[]float32 {
+	return [...]*[]float32{&w.CPU, &w.Memory, &w.Replicas, &w.Ready}
+}
+
+// keptForm changes with the content of the files, so that older ones are read again from the server.
+const keptForm = 2
 
 // keptOf returns the folder for the workloads of an input.
 func keptOf(in *input) kept {
@@ -34,9 +45,9 @@ func keptOf(in *input) kept {
 		return ""
 	}
 	sum := sha256.New()
-	fmt.Fprintf(sum, "%q\n", in.Origin)
+	fmt.Fprintf(sum, "%d %q\n", keptForm, in.Origin)
 	for _, w := range in.Workloads {
-		fmt.Fprintln(sum, w.ID, w.wantsMemory())
+		fmt.Fprintln(sum, w.ID, w.wantsMemory(), w.Container)
 	}
 	return kept(filepath.Join(root, "selfscale", "report", hex.EncodeToString(sum.Sum(nil))[:16]))
 }
@@ -46,54 +57,49 @@ func (k kept) file(at time.Time) string {
 }
 
 // load adds the usage of a day, and reports whether it was there.
-func (k kept) load(in *input, at time.Time) bool {
+func (k kept) load(in *input, at time.Time, findings prometheus.Findings) bool {
 	f, err := os.Open(k.file(at))
 	if err != nil {
 		return false
 	}
 	defer f.Close()
-	var days []keptDay
-	if gob.NewDecoder(f).Decode(&days) != nil || len(days) != len(in.Workloads) {
+	var d keptDay
+	if gob.NewDecoder(f).Decode(&d) != nil || len(d.Series) != len(in.Workloads) {
 		return false // a damaged file is read again from the server
 	}
 	first := int(at.Sub(in.From) / time.Minute)
 	for i, w := range in.Workloads {
-		d := &days[i]
-		for _, x := range []struct {
-			from []float32
-			to   *[]float32
-		}{{d.CPU, &w.CPU}, {d.Memory, &w.Memory}, {d.Replicas, &w.Replicas}} {
-			if len(x.from) > 0 {
-				copy(in.known(x.to)[first:], x.from)
+		for k, to := range w.series() {
+			if from := d.Series[i][k]; len(from) > 0 {
+				copy(in.known(to)[first:], from)
 			}
 		}
 	}
+	maps.Copy(findings, d.Findings)
 	return true
 }
 
 // save writes the usage of a day. Without it, the next report only takes longer, so that errors
 // do not matter. A day without any usage is not kept: the reason may be a wrong label, or a server
 // that is new.
-func (k kept) save(in *input, at time.Time) {
+func (k kept) save(in *input, at time.Time, findings prometheus.Findings) {
 	if k == "" || os.MkdirAll(string(k), 0o700) != nil {
 		return
 	}
 	first := int(at.Sub(in.From) / time.Minute)
-	days, known := make([]keptDay, len(in.Workloads)), false
+	d, known := keptDay{make([][4][]float32, len(in.Workloads)), findings}, false
 	for i, w := range in.Workloads {
-		of := func(values []float32) []float32 {
-			if values == nil {
-				return nil
+		for k, values := range w.series() {
+			if *values != nil {
+				d.Series[i][k] = (*values)[first : first+int(day/time.Minute)]
 			}
-			return values[first : first+int(day/time.Minute)]
 		}
-		days[i] = keptDay{of(w.CPU), of(w.Memory), of(w.Replicas)}
-		known = known || slices.ContainsFunc(days[i].CPU, func(v float32) bool { return v == v }) // not NaN
+		known = known || slices.ContainsFunc(d.Series[i][0], func(v float32) bool { return v == v }) // not NaN
 	}
 	if !known {
 		return
 	}
-	_ = output.File("usage", k.file(at), func(w io.Writer) error { return gob.NewEncoder(w).Encode(days) })
+	_ = output.File("usage", k.file(at), func(w io.Writer) error { return gob.NewEncoder(w).Encode(d) })
 }
 
 // tidy removes the files of days that no report reads any more.

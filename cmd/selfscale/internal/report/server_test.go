@@ -48,7 +48,7 @@ func TestServersThatPeopleHave(t *testing.T) {
 		}
 		return out.String(), err
 	}
-	whole, half := history(t, everything), history(t, func(metric string) bool { return !strings.HasPrefix(metric, "kube_pod") })
+	whole, half := history(t, everything), history(t, func(metric string) bool { return !strings.HasPrefix(metric, "container_") })
 	plain := prometheustest.Start(t, whole)
 	want, err := ask(t, plain, "")
 	if err != nil || !strings.Contains(want, "shop,web,HorizontalPodAutoscaler/web-scaler,3,40,80,,7,35,") || !strings.Contains(want, "switch on") {
@@ -80,7 +80,7 @@ func TestServersThatPeopleHave(t *testing.T) {
 		{"with a limit of samples below that of a day", prometheustest.Start(t, whole, "--query.max-samples=3000"), "", ""},
 		{"with a limit of samples that no query keeps", prometheustest.Start(t, whole, "--query.max-samples=10"), "", "too many samples into memory in query execution: it has refused all longer periods than 15m0s, too: it may be overloaded, or its limits too low (--query.max-samples"},
 		{"that gives up at once", prometheustest.Start(t, whole, "--query.timeout=1ms"), "", "or its limits too low (--query.max-samples, --query.timeout)"},
-		{"without the metrics of pods", prometheustest.Start(t, half), "", "must have the metric kube_pod_owner, but has no series of it: let it scrape kube-state-metrics"},
+		{"without the metrics of containers", prometheustest.Start(t, half), "", "must have the metric container_cpu_usage_seconds_total, but has no series of it"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got, err := ask(t, tt.address, tt.login)

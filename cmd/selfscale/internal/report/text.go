@@ -11,6 +11,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
 )
 
 // maxRows is the largest number of workloads in the table on the screen.
@@ -195,7 +196,7 @@ func (r *Report) writeCSV(w io.Writer) error {
 			}
 			return ""
 		}
-		line := []string{x.Namespace, x.Name, x.Autoscaler, strconv.Itoa(int(x.MinReplicas)), strconv.Itoa(int(x.MaxReplicas)), target("cpu"), target("memory"), strconv.Itoa(x.Days)}
+		line := []string{x.Namespace, output.Cell(x.Name), x.Autoscaler, strconv.Itoa(int(x.MinReplicas)), strconv.Itoa(int(x.MaxReplicas)), target("cpu"), target("memory"), strconv.Itoa(x.Days)}
 		for _, o := range []*Outcome{&x.Today, &x.SelfScaling, &x.Advised, &x.TunedHPA} {
 			cells := []string{strconv.Itoa(o.BadMinutes), strconv.FormatFloat(o.ReplicaHours, 'f', 1, 64), strconv.FormatFloat(o.Cost, 'f', 2, 64)}
 			if !r.Priced {

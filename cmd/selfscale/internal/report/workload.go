@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -37,9 +36,8 @@ type workload struct {
 	MinReplicas, MaxReplicas int32
 	// Targets has the target utilization of each resource that the autoscaler scales on.
 	Targets map[schemas.Resource]float64
-	// Amounts has targets in cores or bytes for each pod. They become Targets when the requests
-	// are known.
-	Amounts map[schemas.Resource]float64
+	// Container is the one that targets, requests and usage are of, or "" for whole pods.
+	Container string
 	// CPUField is the path of the target CPU utilization in the autoscaler, or "" if it is not
 	// known.
 	CPUField string
@@ -76,29 +74,11 @@ func (w *workload) settings() string {
 
 // wantsMemory reports whether the autoscaler scales on memory. Its usage otherwise plays no part.
 func (w *workload) wantsMemory() bool {
-	return w.Targets[schemas.Memory]+w.Amounts[schemas.Memory] > 0
-}
-
-// lacksRequests reports whether the pod template lacks a request that the autoscaler needs. A
-// LimitRange may have set it.
-func (w *workload) lacksRequests() bool {
-	for r := range w.Targets {
-		if w.Requests[r] == 0 {
-			return true
-		}
-	}
-	return false
+	return w.Targets[schemas.Memory] > 0
 }
 
 // check sets Left if the workload cannot be replayed.
 func (w *workload) check() {
-	for r, v := range w.Amounts {
-		if w.Requests[r] > 0 {
-			w.Targets[r] = v / w.Requests[r]
-		} else {
-			w.Left = cmp.Or(w.Left, fmt.Sprintf("its pods have no %s request", r))
-		}
-	}
 	if w.Left != "" {
 		return
 	}
@@ -137,12 +117,15 @@ func (w *workload) add(in *input, s *schemas.Sample, step time.Duration) {
 	}
 	if s.Scaling != nil {
 		w.CPULimit = s.Scaling.Setup.CPULimit
+		in.count(&w.Replicas, first, s.Scaling.Pods)
 		in.count(&w.Ready, first, s.Scaling.Ready)
 	}
-	for r, v := range map[schemas.Resource]*float64{schemas.CPU: s.CPURequest, schemas.Memory: s.MemoryRequest} {
-		if v != nil && *v > 0 {
-			w.Requests[r] = *v // samples of a workload are in the order of time
-		}
+	// Samples of a workload are in the order of time.
+	if v := s.CPURequest; v != nil && *v > 0 {
+		w.Requests[schemas.CPU] = *v
+	}
+	if v := s.MemoryRequest; v != nil && *v > 0 {
+		w.Requests[schemas.Memory] = *v
 	}
 }
 

@@ -107,10 +107,14 @@ func (w *Workload) patches(folder string) map[string]string {
 	if kind == "" {
 		return out
 	}
+	object := output.Word(name)
+	if w.Namespace != "" {
+		object += " -n " + output.Word(w.Namespace)
+	}
 	add := func(suffix, how, text string) {
 		file := path.Join("patches", w.Namespace, w.Name+suffix+".yaml")
-		out[file] = fmt.Sprintf("# %s %s/%s: %s\n# kubectl patch %s %s -n %s --type %s --patch-file %s\n%s",
-			kind, w.Namespace, name, w.Advice.Text, strings.ToLower(kind), name, w.Namespace, how, path.Join(filepath.ToSlash(folder), file), text)
+		out[file] = fmt.Sprintf("# %s %s/%s: %s\n# kubectl patch %s %s --type %s --patch-file %s\n%s",
+			kind, w.Namespace, name, w.Advice.Text, strings.ToLower(kind), object, how, output.Word(path.Join(filepath.ToSlash(folder), file)), text)
 	}
 	keda := kind != "HorizontalPodAutoscaler"
 	var fields strings.Builder
@@ -146,24 +150,4 @@ func (w *Workload) patches(folder string) map[string]string {
 		add("-target", "json", fmt.Sprintf("%s- {op: replace, path: %s, value: %s}\n", note, field, value))
 	}
 	return out
-}
-
-// cpuField returns the path of the target CPU utilization in an autoscaler, or "".
-func cpuField(a *cluster.Autoscaler) string {
-	list, key, field := "metrics", "name", "resource/target/averageUtilization"
-	if a.Resource == cluster.ScaledObjectResource {
-		list, key, field = "triggers", "type", "metadata/value"
-	}
-	spec, _ := a.Object.Object["spec"].(map[string]any)
-	entries, _ := spec[list].([]any)
-	for i, e := range entries {
-		m, _ := e.(map[string]any)
-		if list == "metrics" {
-			m, _ = m["resource"].(map[string]any)
-		}
-		if m[key] == string(schemas.CPU) {
-			return fmt.Sprintf("/spec/%s/%d/%s", list, i, field)
-		}
-	}
-	return ""
 }
