@@ -89,6 +89,7 @@ func (s *Server) addV1(api huma.API) {
 			return s.getHistory(ctx, in.Conditional, placed(in.ComponentPath), in.Stretch)
 		})
 	s.addPolicies(api)
+	s.addPause(api)
 
 	huma.Register(api, answering[wire.DecisionList](api, read("/v1/decisions", "list-decisions", "The decisions, the newest first", "decisions")), s.listDecisions)
 	huma.Register(api, answering[wire.ModelList](api, read("/v1/models", "list-models", "The models of one training", "models", http.StatusNotFound)), s.listModels)
@@ -209,7 +210,7 @@ func (s *Server) getStatus(ctx context.Context, _ *struct{}) (*statusOutput, err
 		Component: s.config.Name, Version: s.config.Version, Now: s.config.Clock.Now().UTC(), Speed: speed, Simulated: simulated,
 		Freshness:  wire.Freshness{Samples: timeOrNil(state.Samples), Forecast: timeOrNil(state.Forecast), Model: timeOrNil(state.Models)},
 		Store:      wire.Store{OK: state.Since.IsZero() && !state.Seen.IsZero(), Since: timeOrNil(state.Since), Message: state.Message},
-		Components: s.catalog.load().modes,
+		Components: s.catalog.load().modes, Paused: s.paused(),
 	}
 	if out.Components == nil {
 		out.Components = map[string]int{}

@@ -72,6 +72,11 @@ type Component struct {
 	// Unscaled explains why the component has no autoscaler for a floor, although its mode is
 	// Auto. It is otherwise empty.
 	Unscaled string
+	// Paused says that the mode is Off because of a pause.
+	Paused bool
+	// Contest names the fields of the autoscaler that are given up, because somebody resets them again
+	// and again. It is empty if there are none.
+	Contest string
 }
 
 // mayHold reports whether the component may have a floor. If its policy is not valid, it keeps its floor
@@ -130,6 +135,8 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 		}
 	}
 	switch {
+	case c.Paused:
+		s.Asked, s.Reason, s.Message = nil, schemas.NotManaged, "it is paused"
 	case c.Mode == schemas.Off:
 		s.Asked, s.Reason, s.Message = nil, schemas.NotManaged, "the mode is Off"
 	case c.Conflict != "":

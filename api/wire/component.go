@@ -22,6 +22,7 @@ type Component struct {
 	// policy alone.
 	PolicyVersion string `json:"policyVersion,omitempty" doc:"ETag of the component's policy, for If-Match in a change; absent if the policy cannot be changed here"`
 	PolicyError   string `json:"policyError,omitempty" doc:"The error in the settings. Because of it, the default policy holds, in mode Shadow"`
+	Paused        bool   `json:"paused,omitempty" doc:"Whether its service or the installation is paused. Its mode then counts as Off"`
 	Profile       string `json:"profile,omitempty" doc:"The set of plugins that decides for the component; absent if it is the installation's"`
 
 	Target          *Target            `json:"target,omitempty" doc:"The workload of the component; absent if it is unknown"`

@@ -24,3 +24,10 @@ type ServicePolicy struct {
 	Settings   Settings            `json:"settings" doc:"The settings of all its components"`
 	Components map[string]Settings `json:"components" nullable:"false" doc:"The settings of single components, by name"`
 }
+
+// Pause is the state of a pause.
+type Pause struct {
+	Namespace string `json:"namespace,omitempty"`
+	Service   string `json:"service,omitempty" doc:"Absent for the whole installation"`
+	Paused    bool   `json:"paused" doc:"Whether it is paused now. A service that is resumed stays paused as long as the installation is"`
+}

@@ -15,6 +15,7 @@ type Status struct {
 	Store     Store     `json:"store"`
 	// Components counts the components by their mode.
 	Components map[string]int `json:"components" nullable:"false" doc:"The number of components in each mode"`
+	Paused     *bool          `json:"paused,omitempty" doc:"Whether the whole installation is paused; absent if it cannot be"`
 }
 
 // Clock has the speed of a simulated clock.

@@ -56,6 +56,9 @@ discovery:
   # as {group: apps.kruise.io, resource: clonesets}. The programs get the permissions to read
   # and to scale them.
   scalables: []
+  # -- The end of the name of each ScalingPolicy that self-scaling creates, such as -found. Set it if
+  # your Helm charts bring policies with the names of their services.
+  policySuffix: ""
 # -- Namespaces whose components are scaled. Empty means all namespaces but those whose names begin
 # with kube-. Then the chart makes ClusterRoles instead of Roles.
 watchNamespaces: []
@@ -225,6 +228,10 @@ admissionPolicy:
   # start nothing but the pipelines of this chart, and no program writes to the namespaces of
   # Kubernetes itself.
   enabled: true
+  # -- What keeps a floor through a deployment: policy (a MutatingAdmissionPolicy), webhook or none.
+  # auto is policy where the cluster serves that, else webhook from Kubernetes 1.30 on. It is none
+  # if enabled is false.
+  keepFloors: auto
 
 # The controller. It reads usage, starts missed runs, updates the status of policies and
 # releases floors.

@@ -33,6 +33,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/admission"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
 	"github.com/self-scaling/self-scaling/controller/cluster/lead"
 	"github.com/self-scaling/self-scaling/controller/cluster/uninstall"
@@ -49,8 +50,8 @@ const cronGrace = 2 * time.Minute
 // settings are the flags of the controller.
 type settings struct {
 	common
-	store, config, listen, metricsListen, apiAccount string
-	secret                                           secret
+	store, config, listen, metricsListen, apiAccount, webhook string
+	secret                                                    secret
 }
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
@@ -63,6 +64,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags.StringVar(&s.listen, "listen", ":8080", "`address` of /livez and /readyz, and of the changes that the API asks for")
 	flags.StringVar(&s.apiAccount, "api-account", "", "`name` of the API's service account in -namespace, which may ask for runs, train values, rollbacks and deletions (default: nobody may)")
 	flags.StringVar(&s.metricsListen, "metrics-listen", ":9090", "`address` of /metrics and "+usage.Path)
+	flags.StringVar(&s.webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served on port 9443 (default: none)")
 	if err := command.Parse(flags, help, args, stdout); err != nil {
 		return err
 	}
@@ -132,6 +134,7 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 	if p.client, err = cluster.NewClient(config); err != nil {
 		return nil, err
 	}
+	s.scope.Introduce(p.client)
 	identity := cmp.Or(os.Getenv("POD_NAME"), hostname())
 	if p.elector, err = lead.New(config, lead.Options{Namespace: s.scope.Namespace, Name: p.lease, Identity: identity, Log: log}); err != nil {
 		return nil, err
@@ -259,7 +262,14 @@ func (p *program) run(ctx context.Context) error {
 	group.Go(func() error { return listen.Serve(ctx, p.health(), listen.On{Listener: health, Log: p.log}) })
 	group.Go(func() error { return listen.Serve(ctx, p.measured(), listen.On{Listener: metrics, Log: p.log}) })
 	group.Go(func() error { p.sampler.Run(ctx); return nil })
-	group.Go(func() error { return p.elector.Run(ctx, p.lead) })
+	group.Go(func() error { admission.Run(ctx, p.client, p.webhook, p.log); return nil })
+	group.Go(func() error {
+		err := p.elector.Run(ctx, p.lead)
+		if err == nil {
+			p.watched.Leave(ctx, p.elector.Relieved)
+		}
+		return err
+	})
 	return group.Wait()
 }
 

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -41,8 +42,7 @@ const (
 	// after a colon the reason. The field has the higher one of this and the decided floor. A run adds
 	// the annotation if its decision allows live floors, and the controller changes it.
 	AnnotationLiveFloor = "self-scaling.github.io/live-floor"
-	// AnnotationUserMinReplicas is the user's own number, or [Unset]. The field
-	// manager of that number also manages the annotation, see [Autoscaler.UserMin].
+	// AnnotationUserMinReplicas is the user's own number, or [Unset], see [Autoscaler.UserMin].
 	AnnotationUserMinReplicas = "self-scaling.github.io/user-min-replicas"
 	// AnnotationTarget is the target CPU utilization that self-scaling has written, in percent.
 	AnnotationTarget = "self-scaling.github.io/target"
@@ -59,6 +59,8 @@ const (
 	AnnotationExpires = "self-scaling.github.io/expires"
 	// AnnotationComponent is the component that the floor was decided for.
 	AnnotationComponent = "self-scaling.github.io/component"
+	// AnnotationInstallation is the namespace of the installation that has written the floor.
+	AnnotationInstallation = "self-scaling.github.io/installation"
 	// AnnotationOwned marks an autoscaler that self-scaling has created. It is deleted
 	// together with the floor.
 	AnnotationOwned = "self-scaling.github.io/owned"
@@ -102,33 +104,12 @@ func (a *Autoscaler) Owned() bool {
 }
 
 // Live returns the number in the field, or false if there is none.
-func (a *Autoscaler) Live() (int32, bool) { return number(a.Object, "spec", a.Field()) }
+func (a *Autoscaler) Live() (int32, bool) { return loan.Floor.Live(a.Object).Number() }
 
 // UserMin returns the user's own number, or false if there is none. It is the recorded
-// number as long as the field has the floor and no other manager. Otherwise somebody has
-// changed the field since, and its number counts.
-//
-// The field manager of the user's number also manages the annotation, but does not apply
-// it. Its next server-side apply therefore removes the annotation. If the field still has
-// the floor then, the user's manifest no longer has a number. (Clients such as kubectl
-// apply send only differences by default. If the user asks for exactly the number of the
-// floor, they send nothing, and the recorded number stays.)
-func (a *Autoscaler) UserMin() (int32, bool) {
-	live, ok := a.Live()
-	annotations := a.Object.GetAnnotations()
-	if floor, err := strconv.ParseInt(annotations[AnnotationFloor], 10, 32); err != nil || !ok || int32(floor) != live || len(a.otherManagers()) > 0 {
-		return live, ok
-	}
-	recorded, known := annotations[AnnotationUserMinReplicas]
-	if !known || recorded == Unset {
-		return 0, false
-	}
-	n, err := strconv.ParseInt(recorded, 10, 32)
-	if err != nil || n < 0 || n > int64(a.most()) {
-		return live, ok // somebody has edited the record
-	}
-	return int32(n), true
-}
+// number as long as the field has the floor, whoever has sent that last. Otherwise somebody
+// has changed the field since, and its number counts.
+func (a *Autoscaler) UserMin() (int32, bool) { return loan.Floor.Read(a.Object).Own.Number() }
 
 // ScaledToZero reports whether a HorizontalPodAutoscaler has itself scaled its workload to
 // 0, and therefore scales it up again. Older versions of Kubernetes do not report it.
@@ -175,16 +156,7 @@ func (a *Autoscaler) Bounds() Bounds {
 }
 
 // most returns the largest number of replicas.
-func (a *Autoscaler) most() int32 {
-	field, most := "maxReplicas", int32(1)
-	if a.Resource == ScaledObjectResource {
-		field, most = "maxReplicaCount", 100
-	}
-	if n, ok := number(a.Object, "spec", field); ok {
-		return n
-	}
-	return most
-}
+func (a *Autoscaler) most() int32 { return int32(loan.Most(a.Object)) }
 
 // Target returns the workload that the autoscaler scales.
 func (a *Autoscaler) Target() Ref {
@@ -208,11 +180,7 @@ func texts(object map[string]any, path ...string) map[string]string {
 }
 
 func number(o *unstructured.Unstructured, path ...string) (int32, bool) {
-	n, ok, err := unstructured.NestedInt64(o.Object, path...)
-	if !ok || err != nil || n < 0 || n > schemas.MaxReplicas {
-		return 0, false
-	}
-	return int32(n), true
+	return loan.At(o.Object, path...).Number()
 }
 
 // metrics returns the metrics or triggers of the autoscaler.
@@ -325,6 +293,7 @@ type Autoscalers struct {
 	vpas     map[Ref][]*unstructured.Unstructured
 	// byNamespace is computed on the first use.
 	byNamespace map[string][]*Autoscaler
+	given       given // nil unless [Autoscalers.UseNames] was called
 }
 
 // Autoscalers lists the autoscalers of the namespaces, or of all namespaces if none is
@@ -411,8 +380,13 @@ type Owner struct {
 // pods.
 func (s *Autoscalers) Owner(target Ref, requests schemas.Requests) Owner {
 	var out Owner
-	if target.Kind == "Rollout" && target.group() == "argoproj.io" {
-		out.Conflict = fmt.Sprintf("%s of Argo Rollouts moves its replicas between versions", target)
+	primary := target
+	primary.Name += "-primary"
+	for _, a := range s.byTarget[primary.key()] {
+		// Flagger copies the autoscaler of a canary to the primary, where a floor would become the user's number.
+		if o := metav1.GetControllerOfNoCopy(a.Object); o != nil && o.Kind == "Canary" {
+			out.Conflict = fmt.Sprintf("%s is a canary of Flagger: %s gets the floors", target, primary)
+		}
 	}
 	var users, scaledObjects []*Autoscaler
 	for _, a := range s.byTarget[target.key()] {
@@ -452,20 +426,47 @@ func (s *Autoscalers) Owner(target Ref, requests schemas.Requests) Owner {
 func foreign(a *Autoscaler) string {
 	annotations := a.Object.GetAnnotations()
 	if a.Resource == ScaledObjectResource {
-		for _, k := range []string{"autoscaling.keda.sh/paused", "autoscaling.keda.sh/paused-replicas"} {
+		for _, k := range []string{"autoscaling.keda.sh/paused", "autoscaling.keda.sh/paused-replicas", "autoscaling.keda.sh/paused-scale-out"} {
 			if v, ok := annotations[k]; ok && v != "false" {
 				return fmt.Sprintf("%s is paused", a)
 			}
 		}
+		if _, ok, _ := unstructured.NestedInt64(a.Object.Object, "spec", "idleReplicaCount"); ok {
+			return fmt.Sprintf("%s has an idleReplicaCount, so KEDA ignores a floor until a trigger is active; use minReplicaCount: 0 instead, or let KEDA read the floor", a)
+		}
 	}
-	if o := metav1.GetControllerOfNoCopy(a.Object); o != nil {
+	if IsPaused(a.Object) {
+		return fmt.Sprintf("%s is paused by its annotation %s", a, AnnotationPaused)
+	}
+	// Any other owner is treated like a tool that deploys the autoscaler.
+	if o := metav1.GetControllerOfNoCopy(a.Object); o != nil && a.UnderKEDA() {
 		return fmt.Sprintf("%s is kept by %s/%s", a, o.Kind, o.Name)
 	}
+	if _, ok := annotations[AnnotationContested]; ok {
+		return a.Contest()
+	}
+	return ""
+}
+
+// Contest names the fields that self-scaling has given up, because somebody resets them again and
+// again. It returns "" if there are none.
+func (a *Autoscaler) Contest() string {
+	annotations := a.Object.GetAnnotations()
 	if by, ok := annotations[AnnotationContested]; ok {
 		return fmt.Sprintf("%[1]s: %[2]s is set to %[3]s again and again; leave %[2]s out of its manifest, and set minReplicas in the %[4]s instead; the next try is after %[5]s",
 			a, a.Field(), by, v1alpha1.Kind, annotations[AnnotationExpires])
 	}
-	return ""
+	var out []string
+	for f, name := range [...]string{loan.Target: "the CPU target (averageUtilization)", loan.Window: "stabilizationWindowSeconds"} {
+		if resets := a.resets(loan.Field(f)); name != "" && resets.Contested() {
+			out = append(out, fmt.Sprintf("%s: %s is reset again and again, so its own value stays until %s", a, name, resets.Until().UTC().Format(time.RFC3339)))
+		}
+	}
+	return strings.Join(out, "; ")
+}
+
+func (a *Autoscaler) resets(f loan.Field) loan.Resets {
+	return loan.ParseResets(a.Object.GetAnnotations()[f.ResetsMark()])
 }
 
 // SetBy returns the number in the field and its managers, as in "2 by helm".

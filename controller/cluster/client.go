@@ -45,6 +45,11 @@ const FieldManager = "self-scaling"
 type Client struct {
 	Metadata metadata.Interface
 	Dynamic  dynamic.Interface
+	// Installation is the namespace of the installation that the client works for. The client then obeys
+	// its pause, and leaves the floors of other installations alone. It is optional.
+	Installation string
+	// PolicySuffix ends the name of each policy that the client creates. It is optional.
+	PolicySuffix string
 
 	config *rest.Config
 	web    *http.Client
@@ -134,7 +139,11 @@ func newClient(config *rest.Config, web *http.Client) (c *Client, err error) {
 func (c *Client) WithLimit(qps float32) (*Client, error) {
 	config := rest.CopyConfig(c.config)
 	config.RateLimiter = flowcontrol.NewTokenBucketRateLimiter(qps, int(qps))
-	return newClient(config, c.web)
+	out, err := newClient(config, c.web)
+	if err == nil {
+		out.Installation, out.PolicySuffix = c.Installation, c.PolicySuffix
+	}
+	return out, err
 }
 
 // Ahead returns the time by which this machine's clock is ahead of that of the API

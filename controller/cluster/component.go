@@ -39,6 +39,8 @@ type Component struct {
 	// NotForecast explains which metrics of the autoscaler are not forecast,
 	// and why.
 	NotForecast []string
+	// Instance is the workload's label app.kubernetes.io/instance.
+	Instance string
 }
 
 // Ref returns the reference to the workload.
@@ -64,6 +66,10 @@ func (c *Component) BasePolicy() schemas.Policy {
 	p.LimitCPU(c.Limits[schemas.CPU], c.Requests[schemas.CPU])
 	if c.LeadTime > 0 {
 		p.LeadTime = c.LeadTime
+	}
+	if c.Owner.Ours != nil {
+		// The first release created autoscalers without being asked, and only it wrote this annotation.
+		_, p.CreateHPA = c.Owner.Ours.Object.GetAnnotations()["self-scaling.github.io/user-replicas"]
 	}
 	if c.Owner.User != nil {
 		b := c.Owner.User.Bounds()
@@ -112,7 +118,7 @@ func (c *Client) ComponentsUnder(ctx context.Context, scope Scope, scalers *Auto
 }
 
 func (w *workloads) component(ctx context.Context, f *found) *Component {
-	out := &Component{ID: f.id, Requests: schemas.Requests{}, Target: &framework.Target{
+	out := &Component{ID: f.id, Instance: f.instance, Requests: schemas.Requests{}, Target: &framework.Target{
 		APIVersion: f.ref.APIVersion, Kind: f.ref.Kind, Name: f.ref.Name, CurrentReplicas: int32(len(f.pods)), Message: f.message,
 	}}
 	newest, leads := f.newest(), f.leads()

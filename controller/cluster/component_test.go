@@ -143,7 +143,7 @@ func TestOddPodsLeaveTheOthersAlone(t *testing.T) {
 		"default/data/db: 1 of StatefulSet/db map[memory:1.073741824e+09]",
 		"default/shop/asleep: 0 of Deployment/asleep map[cpu:0.5]",
 		"default/shop/bare: its pods are owned by no workload",
-		"default/shop/canary: 1 of Rollout/canary map[cpu:0.25 memory:2.68435456e+08]; Rollout/canary of Argo Rollouts moves its replicas between versions",
+		"default/shop/canary: 1 of Rollout/canary map[cpu:0.25 memory:2.68435456e+08]",
 		"default/shop/daemon: DaemonSet/d has no scale subresource",
 		"default/shop/job: Thing/t has no scale subresource",
 		"default/shop/orphan: the scale of ReplicaSet/gone cannot be read",
@@ -465,7 +465,7 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minRe
 		least         int32
 	}{
 		{"as we wrote it", cluster.FieldManager, 2, true, 2},
-		{"a copy", "kubectl", 2, false, 5},
+		{"a copy", "kubectl", 2, false, 2},
 		{"a record above the maximum", cluster.FieldManager, 5000, true, 5},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

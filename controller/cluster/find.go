@@ -29,7 +29,7 @@ import (
 // an autoscaler or, without autoscalers, the oldest one. A canary therefore does not take the
 // name of the workload beside it. The others get the name of the workload, as does a workload
 // without such labels. Their service is the one in the labels or, without such a label, again
-// the name of the workload.
+// the name of the workload. A name that was given once stays with its workload, see given.go.
 
 // found is a workload, or a group of pods without an owner.
 type found struct {
@@ -41,6 +41,7 @@ type found struct {
 	service string // the service in the labels, if they name no component
 	// template means that the name comes from the labels of a pod template.
 	template bool
+	instance string // the value of labelInstance
 }
 
 // newest returns the pod that was created last, or nil if there are no pods.
@@ -97,6 +98,7 @@ func (w *workloads) find(ctx context.Context, scope Scope) ([]*found, error) {
 		if id, ok := match(presets, l.ref.Namespace, l.template); !isOurs(l.template) && (ok || w.autoscaled(l.ref.Namespace, owner)) {
 			f := join(l.ref.Namespace, owner, id)
 			f.name(id, service(presets, l.template))
+			f.instance = max(f.instance, l.template[labelInstance])
 			f.template = f.template || ok
 		}
 	}
@@ -109,12 +111,17 @@ func (w *workloads) find(ctx context.Context, scope Scope) ([]*found, error) {
 		f.pods = append(f.pods, p)
 		if !f.template {
 			f.name(p.Component, service(presets, p.Labels))
+			f.instance = max(f.instance, p.Labels[labelInstance])
 		}
 	}
 	if ctx.Err() != nil { // the error is not one of a component
 		return nil, Error("look up workloads", context.Cause(ctx))
 	}
-	out := w.tellApart(ctx, slices.SortedFunc(maps.Values(all), func(a, b *found) int {
+	names, err := w.givenNames(ctx, scope)
+	if err != nil {
+		return nil, err
+	}
+	out := w.tellApart(ctx, names, slices.SortedFunc(maps.Values(all), func(a, b *found) int {
 		return cmp.Or(a.ref.compare(b.ref), a.id.Compare(b.id))
 	}))
 	for _, f := range out {
@@ -162,7 +169,7 @@ func (w *workloads) autoscaled(namespace string, owner *metav1.OwnerReference) b
 }
 
 // tellApart gives every component a unique name.
-func (w *workloads) tellApart(ctx context.Context, all []*found) []*found {
+func (w *workloads) tellApart(ctx context.Context, names given, all []*found) []*found {
 	same := map[schemas.ComponentID][]*found{}
 	var out, unnamed []*found
 	for _, f := range all {
@@ -177,15 +184,18 @@ func (w *workloads) tellApart(ctx context.Context, all []*found) []*found {
 		if len(list) > 1 {
 			list = w.active(ctx, list)
 		}
-		first := slices.MinFunc(list, w.precede)
-		taken[id] = true
-		out = append(out, first)
+		var first *found
+		if heirs := names.heirs(id, list, all); len(heirs) > 0 {
+			first, taken[id] = slices.MinFunc(heirs, w.precede), true
+			out = append(out, first)
+		}
 		unnamed = append(unnamed, slices.DeleteFunc(slices.Clone(list), func(f *found) bool { return f == first })...)
 	}
 	slices.SortFunc(unnamed, func(a, b *found) int { return a.ref.compare(b.ref) })
 	for _, f := range unnamed {
 		id := schemas.ComponentID{Namespace: f.ref.Namespace, Service: short(cmp.Or(f.id.Service, f.service, f.ref.Name)), Component: short(f.ref.Name)}
-		for taken[id] {
+		id.Component = cmp.Or(names.own(f.ref, id.Service), id.Component)
+		for taken[id] || names.reserved(id, f.ref, all) {
 			id.Component = short(id.Component + "-" + strings.ToLower(f.ref.Kind))
 		}
 		if id.Validate() == nil {

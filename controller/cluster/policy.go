@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -45,13 +46,41 @@ func (e *UnreadablePolicy) Unwrap() error { return e.Err }
 
 // Policies reads the policies of the namespaces, or of all namespaces if none is
 // given. Unreadable has an [UnreadablePolicy] for each policy that is not valid, by
-// namespace and name. Of two policies for one service the older counts.
+// namespace and name. [Policies.Add] says which of two policies for one service counts.
+// While the installation is paused, every policy is.
 func (c *Client) Policies(ctx context.Context, namespaces ...string) (p Policies, unreadable map[string]error, err error) {
-	p, unreadable = Policies{}, map[string]error{}
+	all, unreadable, err := c.ListPolicies(ctx, namespaces...)
+	if err != nil {
+		return nil, nil, err
+	}
+	pause, err := c.AllPaused(ctx)
+	if err != nil && !IsForbidden(err) { // Roles that were written for an earlier release lack the right
+		return nil, nil, err
+	}
+	if p = NewPolicies(all); pause {
+		p.Pause()
+	}
+	return p, unreadable, nil
+}
+
+// NewPolicies returns those of the policies that count.
+func NewPolicies(all []*v1alpha1.ScalingPolicy) Policies {
+	p := Policies{}
+	for _, policy := range all {
+		p.Add(policy)
+	}
+	return p
+}
+
+// ListPolicies is like [Client.Policies], but returns every policy as it is in the cluster, also those
+// that have no effect.
+func (c *Client) ListPolicies(ctx context.Context, namespaces ...string) (p []*v1alpha1.ScalingPolicy, unreadable map[string]error, err error) {
+	unreadable = map[string]error{}
 	scope := Scope{Namespaces: namespaces}
 	for _, ns := range scope.namespaces() {
 		// The list is unstructured, so that one object of a later version does not break it.
-		err := pages(ctx, v1alpha1.Resource, func() {}, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
+		before := len(p)
+		err := pages(ctx, v1alpha1.Resource, func() { p = p[:before] }, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
 			list, err := c.Objects(ctx, v1alpha1.GroupVersionResource, ns, opts)
 			if err != nil {
 				return "", err
@@ -61,7 +90,7 @@ func (c *Client) Policies(ctx context.Context, namespaces ...string) (p Policies
 				if policy, err := DecodePolicy(o); err != nil {
 					unreadable[o.GetNamespace()+"/"+o.GetName()] = err
 				} else {
-					p.Add(policy)
+					p = append(p, policy)
 				}
 			}
 			return list.GetContinue(), nil
@@ -73,12 +102,19 @@ func (c *Client) Policies(ctx context.Context, namespaces ...string) (p Policies
 	return p, unreadable, nil
 }
 
-// Add adds a policy. Of two for one service the older counts.
+// Add adds a policy. Of two for one service, a person's counts before one that self-scaling
+// has created, and then the older. A pause of either one holds.
 func (p Policies) Add(policy *v1alpha1.ScalingPolicy) {
 	key := ServiceKey{policy.Namespace, policy.Spec.Service}
-	if old := p[key]; old == nil || older(policy, old) {
-		p[key] = policy
+	if other := p[key]; other != nil {
+		if !outranks(policy, other) {
+			policy, other = other, policy
+		}
+		if IsPaused(other) {
+			policy = paused(policy)
+		}
 	}
+	p[key] = policy
 }
 
 func older(a, b *v1alpha1.ScalingPolicy) bool {
@@ -112,7 +148,7 @@ func decodePolicy(o *unstructured.Unstructured) (*v1alpha1.ScalingPolicy, error)
 
 // Policy returns the policy of a component: the operator's settings over
 // [Component.BasePolicy], within the bounds of the user's own autoscaler. If the
-// service has no policy yet, the mode is Shadow.
+// service has no policy yet, the mode is Shadow. During a pause, it is Off.
 func (p Policies) Policy(c *Component) (schemas.Policy, error) {
 	base := c.BasePolicy()
 	policy := p[ServiceKey{c.ID.Namespace, c.ID.Service}]
@@ -120,11 +156,14 @@ func (p Policies) Policy(c *Component) (schemas.Policy, error) {
 		return base, nil
 	}
 	out, err := policy.Policy(c.ID.Component, base)
+	if err == nil && IsPaused(policy) {
+		out.Mode = schemas.Off
+	}
 	if user := c.Owner.User; err == nil && user != nil {
 		b := user.Bounds()
 		out.MaxReplicas = max(1, min(out.MaxReplicas, b.Max))
 		out.MinReplicas = min(max(out.MinReplicas, b.Min), out.MaxReplicas)
-		if _, ok := user.LiveTarget(); !ok { // there is no target to set
+		if _, ok := user.LiveTarget(); !ok || user.resets(loan.Target).Contested() { // there is no target to set
 			out.Tuning = ""
 		}
 	}
@@ -159,7 +198,7 @@ func (c *Client) EnsurePolicies(ctx context.Context, p Policies, components []*C
 		}
 		policy := &v1alpha1.ScalingPolicy{
 			TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.Kind},
-			ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: PolicyName(key.Service)},
+			ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: PolicyName(key.Service) + c.PolicySuffix},
 			Spec:       v1alpha1.ScalingPolicySpec{Service: key.Service, Settings: schemas.Settings{Mode: &mode}},
 		}
 		object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(policy)

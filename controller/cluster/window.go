@@ -2,12 +2,13 @@ package cluster
 
 import (
 	"encoding/json"
-	"strconv"
-	"strings"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 )
 
 // This file handles the stabilization window for scaling down of a HorizontalPodAutoscaler,
@@ -16,8 +17,9 @@ import (
 // BehaviorField is the field that holds the window, in the spec.
 const BehaviorField = "behavior"
 
-// noBehavior stands in [AnnotationUserWindow] for an autoscaler without a behavior.
-const noBehavior = "none"
+// defaultBehavior is what an API server adds to a behavior that has only a window.
+const defaultBehavior = `{"scaleDown":{"policies":[{"periodSeconds":15,"type":"Percent","value":100}],"selectPolicy":"Max"},` +
+	`"scaleUp":{"policies":[{"periodSeconds":15,"type":"Pods","value":4},{"periodSeconds":15,"type":"Percent","value":100}],"selectPolicy":"Max","stabilizationWindowSeconds":0}}`
 
 var windowPath = []string{"scaleDown", "stabilizationWindowSeconds"}
 
@@ -31,61 +33,17 @@ func Window(seconds any) map[string]any {
 
 // LiveWindow returns the window in the autoscaler, in seconds. It returns false if there is
 // none.
-func (a *Autoscaler) LiveWindow() (int32, bool) {
-	n, ok, err := unstructured.NestedInt64(a.Object.Object, append([]string{"spec", BehaviorField}, windowPath...)...)
-	return int32(n), ok && err == nil
-}
+func (a *Autoscaler) LiveWindow() (int32, bool) { return loan.Window.Live(a.Object).Number() }
 
 // HasWindow reports whether the window in the autoscaler is the one that self-scaling has set.
-func (a *Autoscaler) HasWindow() bool {
-	recorded, marked := a.Object.GetAnnotations()[AnnotationWindow]
-	live, ok := a.LiveWindow()
-	return marked && ok && recorded == strconv.Itoa(int(live)) && len(a.windowManagers(false)) == 0
-}
-
-// windowManagers returns the managers of the window without self-scaling: all of them, or those
-// that have applied it.
-func (a *Autoscaler) windowManagers(applied bool) (out []string) {
-	for _, e := range a.Object.GetManagedFields() {
-		if e.Manager == FieldManager || applied && e.Operation != metav1.ManagedFieldsOperationApply || !managesField(&e, windowPath[1]) {
-			continue
-		}
-		var fields map[string]any
-		if json.Unmarshal(e.FieldsV1.Raw, &fields) != nil {
-			continue
-		}
-		if _, ok, _ := unstructured.NestedFieldNoCopy(fields, "f:spec", "f:"+BehaviorField, "f:"+windowPath[0], "f:"+windowPath[1]); ok {
-			out = append(out, e.Manager)
-		}
-	}
-	return out
-}
+func (a *Autoscaler) HasWindow() bool { return loan.Window.Read(a.Object).Borrowed() }
 
 // UserWindow returns the user's own window, or false if there is none. It is the recorded one as
 // long as the autoscaler has that of self-scaling.
-func (a *Autoscaler) UserWindow() (int32, bool) {
-	if !a.HasWindow() {
-		return a.LiveWindow()
-	}
-	text, _, _ := strings.Cut(a.Object.GetAnnotations()[AnnotationUserWindow], " ")
-	n, err := strconv.ParseInt(text, 10, 32)
-	return int32(n), err == nil
-}
+func (a *Autoscaler) UserWindow() (int32, bool) { return loan.Window.Read(a.Object).Own.Number() }
 
 // WindowRecord returns the value of [AnnotationUserWindow].
-func (a *Autoscaler) WindowRecord() string {
-	if a.HasWindow() {
-		return a.Object.GetAnnotations()[AnnotationUserWindow]
-	}
-	record := Unset
-	if _, ok, _ := unstructured.NestedMap(a.Object.Object, "spec", BehaviorField); !ok {
-		record = noBehavior
-	}
-	if user, ok := a.LiveWindow(); ok {
-		record = strconv.Itoa(int(user))
-	}
-	return strings.Join(append([]string{record}, a.windowManagers(true)...), " ")
-}
+func (a *Autoscaler) WindowRecord() string { return a.ownRecord(loan.Window) }
 
 // UsersWindow returns the merge patch of the behavior that restores the user's own window. It is
 // nil if the autoscaler had no behavior and nobody else has given it one since.
@@ -93,10 +51,22 @@ func (a *Autoscaler) UsersWindow() any {
 	if user, ok := a.UserWindow(); ok {
 		return Window(user)
 	}
-	if a.Object.GetAnnotations()[AnnotationUserWindow] == noBehavior && len(a.managersOf(BehaviorField)) == 0 {
+	if loan.Window.Read(a.Object).Own == loan.None && a.onlyWindow() {
 		return nil
 	}
 	return Window(nil)
+}
+
+// onlyWindow reports whether nobody has asked for anything in the behavior but the window. After a restore
+// from a backup, only the values tell.
+func (a *Autoscaler) onlyWindow() bool {
+	behavior, _, _ := unstructured.NestedMap(a.Object.Object, "spec", BehaviorField)
+	unstructured.RemoveNestedField(behavior, windowPath...)
+	rest, _ := json.Marshal(behavior) // it was JSON before
+	applied := slices.ContainsFunc(a.Object.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool {
+		return e.Operation == metav1.ManagedFieldsOperationApply && (managesField(&e, "scaleUp") || managesField(&e, "policies") || managesField(&e, "selectPolicy"))
+	})
+	return len(a.managersOf(BehaviorField)) == 0 || !applied && (string(rest) == defaultBehavior || string(rest) == `{"scaleDown":{}}`)
 }
 
 // userBehavior returns the behavior with the user's own window.

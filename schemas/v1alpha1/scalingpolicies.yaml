@@ -29,6 +29,7 @@ spec:
     - {name: Announced, type: string, jsonPath: .status.nextFloor, description: the next floor that is announced}
     - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
     - {name: Replicas, type: string, jsonPath: .status.replicas, priority: 1, description: the floor of each component}
+    - {name: Note, type: string, jsonPath: .status.note, description: what overrides the mode}
     schema:
       openAPIV3Schema:
         description: What self-scaling may do for the components of one service, and what it does.
@@ -369,6 +370,17 @@ spec:
               summary: {type: string, description: 'The number of components that have a floor, and the number of components, such as 2/3.'}
               replicas: {type: string, description: 'The floor of each component, such as web=5 db=1.'}
               nextFloor: {type: string, description: 'The next floor that is announced for any component, such as 20 at Fri 18:00.'}
+              note: {type: string, description: 'What overrides the mode: a pause, another policy, or components in mode Auto.'}
+              names:
+                description: The workload that has, or had, the name of each component. No other workload gets its history.
+                type: array
+                items:
+                  type: object
+                  required: [name, target]
+                  properties:
+                    name: {type: string}
+                    target: {type: string, description: 'The workload, such as Deployment/web.'}
+                    instance: {type: string, description: Its label app.kubernetes.io/instance.}
               conditions:
                 type: array
                 x-kubernetes-list-type: map

@@ -78,6 +78,18 @@ type ScalingPolicyStatus struct {
 	// NextFloor is the first of the components' next announced floors.
 	NextFloor  string            `json:"nextFloor,omitempty"`
 	Components []ComponentStatus `json:"components,omitempty"`
+	// Note says what overrides the mode: a pause, another policy, or components in mode Auto.
+	Note string `json:"note,omitempty"`
+	// Names says which workload has, or had, the name of each component.
+	Names []GivenName `json:"names,omitempty"`
+}
+
+// GivenName ties the name of a component, and with it the history, to a workload.
+type GivenName struct {
+	Name string `json:"name"`
+	// Target is the workload, as in "Deployment/web", and Instance its label app.kubernetes.io/instance.
+	Target   string `json:"target"`
+	Instance string `json:"instance,omitempty"`
 }
 
 // ComponentStatus is what became of one component.

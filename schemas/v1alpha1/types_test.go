@@ -200,6 +200,7 @@ func TestTheSchemaHasTheFieldsOfTheType(t *testing.T) {
 		Spec: v1alpha1.ScalingPolicySpec{Service: "shop", Settings: settings, Components: []v1alpha1.ComponentSettings{{Name: "web", Settings: settings}}},
 		Status: v1alpha1.ScalingPolicyStatus{
 			ObservedGeneration: 1, Mode: schemas.Auto, LastForecast: &when, MovesFloors: true, Summary: "1/1", Replicas: "web=1", NextFloor: "n",
+			Note: "n", Names: []v1alpha1.GivenName{{Name: "web", Target: "t", Instance: "i"}},
 			Conditions: []metav1.Condition{{Type: "Ready", Status: "True", ObservedGeneration: 1, LastTransitionTime: when, Reason: "r", Message: "m"}},
 			Components: []v1alpha1.ComponentStatus{{Name: "web", Mode: schemas.Auto, Target: "t", Floor: &one, Applied: true, Expires: &when,
 				Reason: "r", Message: "m", Advice: "a", NextFloor: "n", LastForecast: &when, Accuracy: map[schemas.Resource]int32{schemas.CPU: 1}}},

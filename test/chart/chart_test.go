@@ -170,6 +170,7 @@ var types = map[string]func() any{
 	"Ingress":                          func() any { return &networkingv1.Ingress{} },
 	"PodDisruptionBudget":              func() any { return &policyv1.PodDisruptionBudget{} },
 	"CustomResourceDefinition":         func() any { return &apiextensionsv1.CustomResourceDefinition{} },
+	"MutatingWebhookConfiguration":     func() any { return &admissionv1.MutatingWebhookConfiguration{} },
 	"ValidatingAdmissionPolicy":        func() any { return &admissionv1.ValidatingAdmissionPolicy{} },
 	"ValidatingAdmissionPolicyBinding": func() any { return &admissionv1.ValidatingAdmissionPolicyBinding{} },
 	"WorkflowTemplate":                 func() any { return &wfv1.WorkflowTemplate{} },

@@ -27,7 +27,8 @@ var others = map[string]string{
 
 // otherByName are such values by the last part of their name.
 var otherByName = map[string]string{
-	"tag": "v7", "digest": "sha256:" + strings.Repeat("7", 64), "args": "[-other]", "nodeSelector": "{other: a}", "tolerations": "[{key: other, operator: Exists}]",
+	"keepFloors": "none",
+	"tag":        "v7", "digest": "sha256:" + strings.Repeat("7", 64), "args": "[-other]", "nodeSelector": "{other: a}", "tolerations": "[{key: other, operator: Exists}]",
 	"annotations": "{other: a}", "labels": "{other: a}", "cpu": "7m", "memory": "7Mi", "interval": "7h", "runs": "777h", "grace": "77h", "cron": `["7 7 * * *"]`,
 }
 

@@ -6,6 +6,7 @@
 //	eval "$(go run ./test/cluster env)"  # KUBECONFIG, and kubectl, helm and argo in the PATH
 //	go run ./test/cluster images  # build the project's images anew and import them
 //	go run ./test/cluster build   # build the cluster's programs and nothing else
+//	go run ./test/cluster path    # the same, and print their folders for the PATH
 //	go run ./test/cluster reproduce  # build the images again and compare
 //	go run ./test/cluster kwok    # build what simulates nodes, and print its path
 //	go run ./test/cluster keda    # add KEDA, with its metrics server and webhook
@@ -52,7 +53,7 @@ func main() {
 
 func runCommand(ctx context.Context, args []string) error {
 	if len(args) == 0 || len(args) != map[bool]int{true: 2, false: 1}[args[0] == "kill"] {
-		return errors.New("usage: cluster up|images|reproduce|build|kwok|keda|prometheus|kill DAEMON|node|down|env|kubeconfig|explain")
+		return errors.New("usage: cluster up|images|reproduce|build|path|kwok|keda|prometheus|kill DAEMON|node|down|env|kubeconfig|explain")
 	}
 	c, err := newCluster(os.Getenv("ARGO"))
 	if err != nil {
@@ -65,6 +66,16 @@ func runCommand(ctx context.Context, args []string) error {
 		return c.productImages(ctx)
 	case "build":
 		return c.box.build(ctx, tools(c.argo))
+	case "path":
+		if err := c.box.build(ctx, tools(c.argo)); err != nil {
+			return err
+		}
+		var path []string
+		for _, t := range tools(c.argo) {
+			path = append(path, filepath.Dir(c.box.path(t)))
+		}
+		_, err := fmt.Println(strings.Join(path, string(os.PathListSeparator)))
+		return err
 	case "reproduce":
 		return c.reproduce(ctx)
 	case "kwok":
@@ -96,7 +107,7 @@ func runCommand(ctx context.Context, args []string) error {
 		_, err := fmt.Println(c.kubeconfig())
 		return err
 	}
-	return fmt.Errorf("unknown command %q: it is one of up, images, reproduce, build, kwok, keda, prometheus, kill, node, down, env, kubeconfig, explain", args[0])
+	return fmt.Errorf("unknown command %q: it is one of up, images, reproduce, build, path, kwok, keda, prometheus, kill, node, down, env, kubeconfig, explain", args[0])
 }
 
 // A cluster is where the cluster's parts are.

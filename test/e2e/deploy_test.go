@@ -13,8 +13,8 @@ import (
 )
 
 // A user deploys the manifest of an autoscaler before, while and after there is a floor
-// in it, by whatever tool. That always succeeds, what they set holds, and the floor is
-// there again within seconds.
+// in it, by whatever tool. That always succeeds, what they set holds, and the webhook
+// keeps the floor.
 func TestDeployments(t *testing.T) {
 	t.Parallel()
 	r := newRelease(t, newCluster(t))
@@ -81,11 +81,14 @@ func TestDeployments(t *testing.T) {
 			by(t, manifests[name])
 			becomes(t, name, floors[name])
 			by(t, strings.Replace(manifests[name], "minReplicas: 1", "minReplicas: 2", 1))
-			becomes(t, name, floors[name])
+			if got := r.get(t, "hpa/"+name+"-0", `{.spec.minReplicas}{.metadata.annotations.self-scaling\.github\.io/resets}`); got != floors[name] {
+				t.Errorf("minReplicas and its resets are %q, want %s and none", got, floors[name])
+			}
 		})
 	}
 	t.Run("again and again", func(t *testing.T) {
-		// As a tool that corrects each difference.
+		// As a tool that corrects each difference, in a cluster without admission.
+		r.kubectl(t, "", "delete", "mutatingwebhookconfigurations", "--selector=self-scaling.github.io/installation="+r.namespace)
 		const name = "gitops"
 		began := time.Now()
 		eventually(t, "its number stays", 3*time.Minute, func() error {

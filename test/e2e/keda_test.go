@@ -59,6 +59,7 @@ scrape_configs: [{job_name: self-scaling, honor_labels: true, static_configs: [{
       aggregateFromKubeServiceEndpoints: "true"
       aggregationType: max
       targetValue: "1"
+  fallback: {failureThreshold: 3, replicas: 0}
 `, r.name, r.namespace),
 		"external": fmt.Sprintf(`
   - type: external
@@ -75,7 +76,6 @@ spec:
   scaleTargetRef: {name: %[1]s}
   minReplicaCount: 1
   maxReplicaCount: 8
-  fallback: {failureThreshold: 3, replicas: 0}
   advanced: {horizontalPodAutoscalerConfig: {behavior: {scaleDown: {stabilizationWindowSeconds: 0}}}}
   triggers:
   - {type: cpu, metricType: Utilization, metadata: {value: "60"}}%[2]s`, name, triggers[name]), "apply", "--namespace="+r.namespace, "--filename=-")

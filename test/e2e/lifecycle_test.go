@@ -132,7 +132,7 @@ func (r *release) rights(t *testing.T) string {
 	list := func(account string) []string {
 		out := r.kubectl(t, "", "auth", "can-i", "--list", "--no-headers", "--namespace="+r.namespace, "--as=system:serviceaccount:"+r.namespace+":"+account)
 		var lines []string
-		for line := range strings.Lines(out) {
+		for line := range strings.Lines(strings.ReplaceAll(out, r.namespace+"-", "scaling-")) {
 			lines = append(lines, strings.Join(strings.Fields(line), " "))
 		}
 		slices.Sort(lines)

@@ -57,7 +57,7 @@ func TestRights(t *testing.T) {
 				got[account] = map[string]bool{}
 				for where, namespace := range map[string]string{"everywhere": "kube-public", "scaling": r.namespace} {
 					for right := range r.allowed(t, account, namespace) {
-						got[account][where+" "+right] = true
+						got[account][where+" "+strings.ReplaceAll(right, r.namespace+"-", "scaling-")] = true
 					}
 				}
 				reduce(got[account])

@@ -7,6 +7,7 @@ import * as client from './client.js';
 import * as format from './format.js';
 import * as model from './model.js';
 import {pace, setStatus, useNow, useQuery, useServer} from './data.js';
+import {Pause} from './pause.js';
 import * as settings from './settings.js';
 import {Badge, Choice, Loading, Missing, Toasts, toast} from './ui.js';
 import {Components} from './views/components.js';
@@ -53,7 +54,8 @@ function App() {
   const denied = status.error?.status === 401;
   return html`
     <a class="skip" href="#main" onClick=${e => { e.preventDefault(); document.querySelector('main').focus(); }}>Skip to the content</a>
-    <${Header} tab=${tab} status=${status.data} />
+    <${Header} tab=${tab} status=${status.data} changed=${status.refresh} />
+    ${status.data?.paused && html`<div class="banner warn" role="status"><b>All services are paused.</b> Your HPAs work alone, whatever the modes are.</div>`}
     <${Banners} status=${status} />
     ${status.data?.simulated && html`<${Simulation} status=${status.data} changed=${status.refresh} />`}
     <main tabindex="-1" id="main">${denied ? html`<${SignIn} retry=${status.refresh} refused=${client.hasToken()} />`
@@ -62,12 +64,13 @@ function App() {
     <${Toasts} />`;
 }
 
-function Header({tab, status}) {
+function Header({tab, status, changed}) {
   return html`<header class="top">
     <a class="brand" href="#/components"><${Mark} /><span>self-scaling</span></a>
     <nav aria-label="Main">${tabs.map(([id, name]) => html`<a key=${id} href=${`#/${id}`} aria-current=${tab === id ? 'page' : undefined}>${name}</a>`)}</nav>
     <div class="status">
       ${status && !status.write && html`<${Badge} title="You may look, but not change anything">Read only<//>`}
+      <${Pause} paused=${status?.paused} changed=${changed} />
       <${Freshness} status=${status} />
       <${Clock} status=${status} />
       <${Settings} />

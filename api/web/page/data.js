@@ -37,7 +37,8 @@ export function setStatus(status) {
   const before = server.at && now();
   Object.assign(server, {at: instant(status.now), seen: performance.now(), speed: status.speed, simulated: status.simulated || status.speed > 1});
   const jumped = !before || Math.abs(server.at - before) > 2000;
-  if (jumped || server.write !== status.write) {
+  if (jumped || server.write !== status.write || server.paused !== status.paused) {
+    server.paused = status.paused;
     server.write = status.write;
     changed();
   }

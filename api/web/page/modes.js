@@ -6,7 +6,7 @@ import * as model from './model.js';
 import * as words from './words.js';
 import {count} from './format.js';
 import {useServer} from './data.js';
-import {Choice, Dialog, toast} from './ui.js';
+import {Badge, Choice, Dialog, toast} from './ui.js';
 
 const options = Object.entries(words.modes).map(([value, title]) => ({value, title, class: `mode-${value.toLowerCase()}`}));
 
@@ -18,7 +18,7 @@ export function ModeSwitch({components, service, name, changed, small}) {
   const [asked, ask] = useState(null);
   const modes = new Set(components.map(c => c.mode));
   const value = modes.size === 1 ? [...modes][0] : null;
-  const readOnly = !write || components.some(c => c.fixed);
+  const readOnly = !write || components.some(c => c.fixed || c.paused);
   const choose = mode => {
     const affected = components.filter(c => c.mode !== mode);
     const apply = () => (service ? applyService(service, mode, name) : applyComponent(components[0], mode)).finally(changed);
@@ -27,6 +27,7 @@ export function ModeSwitch({components, service, name, changed, small}) {
   };
   return html`<${Choice} small=${small} class="modes" label=${`Mode of ${name}${readOnly ? ' (read only)' : ''}`} options=${options} value=${value}
       disabled=${readOnly} onChoose=${choose} />
+    ${components.some(c => c.paused) && html`<${Badge} look="warn">Paused<//>`}
     ${asked && html`<${Confirm} ...${asked} name=${name} close=${() => ask(null)} />`}`;
 }
 

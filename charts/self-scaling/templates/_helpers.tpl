@@ -155,6 +155,13 @@ app.kubernetes.io/part-of=self-scaling,app.kubernetes.io/instance={{ include "se
 {{- end }}
 - --log-format=json
 {{- end }}
+{{- $flag := ternary "--" "-" (eq $program "standalone") }}
+{{- if include "self-scaling.servesWebhook" . }}
+- {{ $flag }}webhook={{ include "self-scaling.grant" (list $root "floors") }}
+{{- end }}
+{{- if and (get $root.Values.discovery "policySuffix") (has $program (list "controller" "api" "standalone")) }}
+- {{ $flag }}policy-suffix={{ $root.Values.discovery.policySuffix }}
+{{- end }}
 {{- range $v.args }}
 - {{ . | quote }}
 {{- end }}

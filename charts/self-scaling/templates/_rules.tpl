@@ -15,12 +15,15 @@
 {{- if eq .Values.engine "argo" -}}
 {{- range list "collector" "dataset" "trainer" "inference" "workflows" }}{{ $_ := set $own . (list "executor") }}{{ end -}}
 {{- end -}}
-{{- if .Values.prometheus.url }}{{ $_ := set $watched "collector" (list "find") }}
+{{- if .Values.prometheus.url }}{{ $_ := set $watched "collector" (list "see") }}
 {{- else }}{{ $_ := set $own "collector" (append (get $own "collector" | default list) "readers") }}{{ end -}}
 {{- /* The API leaves it to the controller to change anything here, if there is one. */}}
 {{- $changes := list "submit" "stop" "set" -}}
 {{- if .Values.api.enabled }}{{ $_ := set $own "api" (concat (list "runs" "await" "settings") (ternary list $changes .Values.controller.enabled)) }}{{ end -}}
 {{- if .Values.controller.enabled }}{{ $_ := set $own "controller" (concat (list "runs" "run" "lead" "tell" "retell") (ternary $changes (list "submit") .Values.api.enabled)) }}{{ end -}}
+{{- end -}}
+{{- range $program, $sets := dict "standalone" (list "paused" "pause") "api" (list "paused" "pause") "controller" (list "paused") "inference" (list "paused") -}}
+{{- if hasKey $watched $program }}{{ $_ := set $own $program (concat (get $own $program | default list) $sets) }}{{ end -}}
 {{- end -}}
 {{- dict "watched" $watched "own" $own | toYaml -}}
 {{- end -}}
@@ -48,7 +51,7 @@
   resources: [verticalpodautoscalers]
   verbs: [list]
 - apiGroups: [argoproj.io]
-  resources: [rollouts]
+  resources: [rollouts, rollouts/scale]
   verbs: [get]
 {{- range .Values.discovery.scalables }}
 - apiGroups: [{{ .group }}]
@@ -59,7 +62,7 @@
 
 {{- define "self-scaling.rules.see" }}
 {{- include "self-scaling.rules.find" . }}
-# What is wanted for them.
+# What is wanted for them, and the names that they were given.
 - apiGroups: [self-scaling.github.io]
   resources: [scalingpolicies]
   verbs: [list]
@@ -126,7 +129,8 @@
 {{- define "self-scaling.rules.policies" }}
 - apiGroups: [self-scaling.github.io]
   resources: [scalingpolicies]
-  verbs: [create]
+  # A patch gives up our claims in managedFields, so that a policy from Git meets no conflict.
+  verbs: [create, patch]
 - apiGroups: [self-scaling.github.io]
   resources: [scalingpolicies/status]
   verbs: [patch]
@@ -245,6 +249,21 @@
   resources: [configmaps]
   resourceNames: [self-scaling-train-values]
   verbs: [patch]
+{{- end }}
+
+{{- define "self-scaling.own.paused" }}
+# Whether all services are paused.
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [self-scaling-pause]
+  verbs: [get]
+{{- end }}
+
+{{- define "self-scaling.own.pause" }}
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [self-scaling-pause]
+  verbs: [create, patch, delete]
 {{- end }}
 
 {{- define "self-scaling.own.tell" }}{{ include "self-scaling.rules.tell" . }}{{ end }}

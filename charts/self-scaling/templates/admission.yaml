@@ -76,9 +76,9 @@ configmaps:
   resources: {apiGroups: [""], apiVersions: [v1], resources: [configmaps], operations: [CREATE, UPDATE, DELETE]}
   validations:
     - expression: >-
-        [object, oldObject].all(m, m == null || m.metadata.name == 'self-scaling-train-values' ||
+        [object, oldObject].all(m, m == null || m.metadata.name in ['self-scaling-train-values', 'self-scaling-pause'] ||
         has(m.metadata.labels) && 'self-scaling.github.io/run' in m.metadata.labels)
-      message: this account may only write the ConfigMaps of runs and of the train values
+      message: this account may only write the ConfigMaps of runs and of the train values, and that of a pause
 {{- if eq .Values.engine "argo" }}
 {{- $templates := list }}
 {{- range .Files.Get "files/pipelines.yaml" | fromYamlArray }}
@@ -133,7 +133,7 @@ new-jobs:
         object.spec.template.spec.volumes.all(v, has(v.emptyDir) || has(v.configMap) ||
         has(v.secret) && v.secret.secretName == {{ .Values.store.existingCASecret | squote }}) &&
         object.spec.template.spec.containers.all(c, !has(c.envFrom) && (!has(c.env) || c.env.all(e,
-        !has(e.valueFrom) || !has(e.valueFrom.secretKeyRef) || e.valueFrom.secretKeyRef.name == {{ .Values.store.existingSecret | squote }})))
-      message: this account may only create Jobs that mount nothing of the node, and read no Secrets but those of the store
+        !has(e.valueFrom) || !has(e.valueFrom.secretKeyRef) || e.valueFrom.secretKeyRef.name in {{ list .Values.store.existingSecret .Values.prometheus.existingSecret | compact | toJson }})))
+      message: this account may only create Jobs that mount nothing of the node, and read no Secrets but those of the store and of Prometheus
 {{- end }}
 {{- end }}

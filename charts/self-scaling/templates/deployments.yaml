@@ -60,6 +60,10 @@ spec:
               containerPort: 8080
             - name: metrics
               containerPort: 9090
+            {{- if include "self-scaling.servesWebhook" (list $ $program) }}
+            - name: admission
+              containerPort: 9443
+            {{- end }}
             {{- if and (eq $program "api") $v.keda.enabled }}
             - name: keda
               containerPort: 9091

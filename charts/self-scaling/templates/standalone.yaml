@@ -43,6 +43,10 @@ spec:
               containerPort: 8080
             - name: metrics
               containerPort: 9090
+            {{- if include "self-scaling.servesWebhook" (list . "standalone") }}
+            - name: admission
+              containerPort: 9443
+            {{- end }}
             {{- if .Values.api.keda.enabled }}
             - name: keda
               containerPort: 9091

@@ -18,7 +18,7 @@ type Flags struct {
 	// Namespace is the installation's own.
 	Namespace string
 
-	watch, labels string
+	watch, labels, suffix string
 }
 
 // Register adds the flags to a set.
@@ -26,6 +26,7 @@ func (f *Flags) Register(set *flag.FlagSet) {
 	set.BoolVar(&f.Cluster, "cluster", false, "work on the cluster that $KUBECONFIG names or, without, on the one that this pod runs in")
 	set.StringVar(&f.Namespace, "namespace", "", "`namespace` of this installation")
 	set.StringVar(&f.watch, "watch-namespaces", "", "`namespaces` whose components are seen, with commas between them (default: all)")
+	set.StringVar(&f.suffix, "policy-suffix", "", "`text` at the end of the name of each ScalingPolicy that is created for a new service, such as -found")
 	set.StringVar(&f.labels, "labels", "", "`presets` of labels by which components are known, with commas between them: aeros, assist-iot, aeros-orchestrator, recommended, or a pair of keys as service-key=component-key (default: the named ones, in this order)")
 }
 
@@ -63,5 +64,14 @@ func (f *Flags) Connect() (*cluster.Client, error) {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "flag -cluster: %w", err)
 	}
 	config.Timeout = requestTimeout
-	return cluster.NewClient(config)
+	client, err := cluster.NewClient(config)
+	if err == nil {
+		f.Introduce(client)
+	}
+	return client, err
+}
+
+// Introduce tells a client which installation it works for.
+func (f *Flags) Introduce(client *cluster.Client) {
+	client.Installation, client.PolicySuffix = f.Namespace, f.suffix
 }

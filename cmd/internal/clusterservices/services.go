@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -39,7 +40,8 @@ type Services struct {
 	namespace string
 	options   Options
 
-	reading sync.Mutex // held while workloads are read
+	paused  atomic.Bool // the whole installation, at the last look
+	reading sync.Mutex  // held while workloads are read
 
 	mu         sync.Mutex
 	components []*cluster.Component
@@ -125,6 +127,9 @@ func (s *Services) Components(ctx context.Context) ([]wire.Component, error) {
 	s.mu.Lock()
 	problems, read := s.problems, s.read
 	s.mu.Unlock()
+	if paused, err := s.client.AllPaused(ctx); err == nil {
+		s.paused.Store(paused)
+	}
 	out := make([]wire.Component, 0, len(components))
 	for _, c := range components {
 		key := cluster.ServiceKey{Namespace: c.ID.Namespace, Service: c.ID.Service}
@@ -137,6 +142,7 @@ func (s *Services) Components(ctx context.Context) ([]wire.Component, error) {
 			policy = c.BasePolicy()
 		}
 		shown := component(c, policy, policies[key], err)
+		shown.Paused = policies.Paused(c.ID)
 		if shown.AutoscalerMin != nil {
 			shown.AutoscalerAt = read
 		}
@@ -268,7 +274,7 @@ func (s *Services) Replace(ctx context.Context, wanted []api.ServicePolicy) erro
 		key := cluster.ServiceKey{Namespace: w.Namespace, Service: w.Service}
 		from := policies[key]
 		if from == nil {
-			from = &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: cluster.PolicyName(key.Service)}}
+			from = &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: cluster.PolicyName(key.Service) + s.client.PolicySuffix}}
 		}
 		if from.ResourceVersion != w.Version {
 			return schemas.Errorf(schemas.CodeConflict, "policy of service %s has changed", w.Service)

@@ -1,7 +1,7 @@
 // Package bind writes floors to the autoscalers of a cluster, and releases them.
 //
-// A floor is the minimum number of replicas of an autoscaler. A binder writes it by
-// server-side apply to the user's own autoscaler: a HorizontalPodAutoscaler
+// A floor is the minimum number of replicas of an autoscaler. A binder writes it
+// to the user's own autoscaler: a HorizontalPodAutoscaler
 // ([Floor]) or, with KEDA, its ScaledObject ([ScaledObject]). An annotation keeps
 // the user's own number. [Release] restores that number when a decision does not
 // exceed it, and when the component is switched off. [Sweep] restores it when the
@@ -9,8 +9,11 @@
 // its policy says createHPA: true, [OwnedHPA] creates one, and deletes it with the
 // floor.
 //
-// A floor never makes a user's deployment fail. If a deployment sets the user's own
-// number before the floor expires, [Reconcile] restores the floor.
+// Package admission keeps a floor through the user's deployments. Without it, a deployment
+// sets the user's own number, and [Reconcile] restores the floor.
+//
+// All of them only state a wish. One function, next, decides what becomes of the record on an
+// autoscaler, and one, send, writes it.
 //
 // If something else controls the number of replicas ([cluster.Owner]), the binders
 // write nothing and release the existing floor.
@@ -18,20 +21,11 @@ package bind
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
-	"strconv"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/dynamic"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -138,7 +132,9 @@ func (b *binder) Bind(ctx context.Context, _ *framework.CycleState, c *framework
 		}
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, why)
 	}
-	return b.bind(ctx, component, c, d)
+	named := *d
+	named.Component = component.ID
+	return b.bind(ctx, component, c, &named)
 }
 
 // users returns a function that writes decisions to the user's autoscalers of one
@@ -159,10 +155,22 @@ func (w *Writer) users(kind schema.GroupVersionResource, none string) func(conte
 			}
 			return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, why)
 		}
-		return framework.AsStatus(retry(ctx, w.client, &c.Owner.User, func(a *cluster.Autoscaler) (*unstructured.Unstructured, error) {
-			return hold(ctx, w.client, a, floorOf(c.ID, a, d, k.Now).above(a.Bounds().Min), k.Now, a.Object.GetAnnotations()[cluster.AnnotationResets])
-		}))
+		return w.carryOut(ctx, c.Owner.User, k.Now, wish{verb: decide, decision: d})
 	}
+}
+
+// carryOut writes a decision, and says why it does not hold.
+func (w *Writer) carryOut(ctx context.Context, a *cluster.Autoscaler, now time.Time, decision wish) *framework.Status {
+	done, err := write(ctx, w.client, a, now, always(decision))
+	switch marks := a.Object.GetAnnotations(); {
+	case err != nil:
+		return framework.AsStatus(err)
+	case done.foreign:
+		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, fmt.Sprintf("%s has a floor of the installation in namespace %.63q", a, marks[cluster.AnnotationInstallation]))
+	case marks[cluster.AnnotationContested] != "":
+		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, a.Contest())
+	}
+	return nil
 }
 
 // asleep explains why a floor would disable an autoscaler, or returns "". Kubernetes
@@ -179,7 +187,6 @@ func asleep(c *cluster.Component) string {
 // floor is the floor of a decision, with the target CPU utilization in percent and the
 // stabilization window for scaling down in seconds. If these are 0, the user's own hold.
 type floor struct {
-	component      schemas.ComponentID
 	decided        schemas.Moves      // the present floor and those that follow, see [floor.at]
 	live           *schemas.LiveFloor // nil if there may be none
 	target, window int32
@@ -187,176 +194,11 @@ type floor struct {
 }
 
 // floorOf returns what a decision sets. Without a usable forecast, the user's own target and
-// window hold. The autoscaler may be nil.
-func floorOf(id schemas.ComponentID, a *cluster.Autoscaler, d *schemas.Decision, now time.Time) floor {
-	f := floor{component: id, decided: append(schemas.Moves{{MinReplicas: d.MinReplicas}}, d.Moves...), live: d.Live.Keep(a.LiveFloor()), expires: d.Expires}.at(now)
+// window hold. Live is the present live floor, or nil.
+func floorOf(d *schemas.Decision, live *schemas.LiveFloor, now time.Time) floor {
+	f := floor{decided: append(schemas.Moves{{MinReplicas: d.MinReplicas}}, d.Moves...), live: d.Live.Keep(live), expires: d.Expires}.at(now)
 	if d.Reason.HasFloor() || d.Reason == schemas.NothingToGain {
 		f.target, f.window = int32(math.Round(100*d.Policy.TunedTarget)), d.Policy.TunedWindow
 	}
 	return f
-}
-
-// otherWindow returns a window that is not the user's own, or 0.
-func otherWindow(a *cluster.Autoscaler, window int32) int32 {
-	if user, ok := a.UserWindow(); a.Resource != cluster.HPAResource || ok && user == window {
-		return 0
-	}
-	return window
-}
-
-// raisedTarget returns a target that is above the user's own, or 0.
-func raisedTarget(a *cluster.Autoscaler, target int32) int32 {
-	if user, ok := a.UserTarget(); ok && target > user {
-		return target
-	}
-	return 0
-}
-
-// hold writes a floor and a target to a user's autoscaler if that is necessary. Without a
-// floor, the user's own number is written, so that the records are the same. Resets is the new
-// value of [cluster.AnnotationResets].
-func hold(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, f floor, now time.Time, resets string) (*unstructured.Unstructured, error) {
-	replicas, higher := clampToUser(a, f.replicas())
-	target, window := raisedTarget(a, f.target), otherWindow(a, f.window)
-	if !higher {
-		replicas = a.Bounds().Min
-	}
-	if !higher && !f.moves() && target == 0 && window == 0 {
-		return release(ctx, client, a)
-	}
-	decided := f.records()
-	if !higher {
-		decided[cluster.AnnotationDecided] = cluster.SpellDecided(f.decided)
-	}
-	if window == 0 && a.HasWindow() { // a server-side apply cannot remove it
-		o, err := merge(ctx, client, a, map[string]any{
-			"metadata": map[string]any{
-				"resourceVersion": a.Object.GetResourceVersion(),
-				"annotations":     map[string]any{cluster.AnnotationWindow: nil, cluster.AnnotationUserWindow: nil},
-			},
-			"spec": map[string]any{cluster.BehaviorField: a.UsersWindow()},
-		})
-		if err != nil {
-			return nil, err
-		}
-		a = &cluster.Autoscaler{Resource: a.Resource, Object: o}
-	}
-	switch {
-	case inForce(a, replicas, decided, target, window, now, f.expires) && a.Managed():
-		return settle(ctx, client, a, a.Object, a.Object, false)
-	case inForce(a, replicas, decided, target, window, now, f.expires):
-		return a.Object, nil
-	}
-	user := cluster.Unset
-	if n, ok := a.UserMin(); ok {
-		user = strconv.Itoa(int(n))
-	}
-	marks := annotations(f.component, replicas, user, f.expires)
-	if resets != "" {
-		marks[cluster.AnnotationResets] = resets
-	}
-	maps.Copy(marks, decided)
-	spec := map[string]any{a.Field(): replicas}
-	switch {
-	case target > 0:
-		marks[cluster.AnnotationTarget], marks[cluster.AnnotationUserTarget] = strconv.Itoa(int(target)), a.TargetRecord()
-		spec[cluster.MetricsField] = a.WithTarget(target)
-	case a.HasTarget():
-		spec[cluster.MetricsField] = usersMetrics(a)
-	}
-	if window > 0 {
-		marks[cluster.AnnotationWindow], marks[cluster.AnnotationUserWindow] = strconv.Itoa(int(window)), a.WindowRecord()
-		spec[cluster.BehaviorField] = cluster.Window(window)
-	}
-	patch := map[string]any{
-		"apiVersion": a.Object.GetAPIVersion(),
-		"kind":       a.Object.GetKind(),
-		"metadata": map[string]any{
-			"name": a.Object.GetName(), "namespace": a.Object.GetNamespace(),
-			// With the version, the API server refuses the floor if somebody else has changed
-			// the autoscaler, for example the user's number.
-			"resourceVersion": a.Object.GetResourceVersion(),
-			"annotations":     marks,
-		},
-		"spec": spec,
-	}
-	data, err := json.Marshal(patch)
-	if err != nil {
-		return nil, schemas.WithCode(schemas.CodeInternal, err)
-	}
-	force := true
-	written, err := objects(client, a).Patch(ctx, a.Object.GetName(), types.ApplyPatchType, data, metav1.PatchOptions{FieldManager: cluster.FieldManager, Force: &force})
-	if err != nil {
-		return nil, err
-	}
-	return settle(ctx, client, a, a.Object, written, false)
-}
-
-// clampToUser returns a floor within the user's own bounds. It returns false if the
-// floor is not above the user's number.
-func clampToUser(a *cluster.Autoscaler, replicas int32) (int32, bool) {
-	b := a.Bounds()
-	replicas = min(replicas, b.Max)
-	return replicas, replicas > b.Min
-}
-
-func annotations(id schemas.ComponentID, floor int32, user string, expires time.Time) map[string]string {
-	return map[string]string{
-		cluster.AnnotationComponent:       id.String(),
-		cluster.AnnotationFloor:           strconv.Itoa(int(floor)),
-		cluster.AnnotationUserMinReplicas: user,
-		cluster.AnnotationExpires:         expires.UTC().Format(time.RFC3339),
-	}
-}
-
-// usersMetrics returns the metrics with the user's own target.
-func usersMetrics(a *cluster.Autoscaler) []any {
-	user, _ := a.UserTarget()
-	return a.WithTarget(user)
-}
-
-// inForce reports whether an autoscaler already has the floor and the other settings, for at least half
-// of the required time. Without that rule, every run would write to every autoscaler
-// only to extend the floor.
-func inForce(a *cluster.Autoscaler, floor int32, decided map[string]string, target, window int32, now, expires time.Time) bool {
-	live, ok := a.Live()
-	recorded := a.Object.GetAnnotations()
-	if slices.ContainsFunc(moving, func(mark string) bool { return recorded[mark] != decided[mark] }) {
-		return false
-	}
-	if has, _ := a.LiveTarget(); a.HasTarget() != (target > 0) || target > 0 && has != target {
-		return false
-	}
-	if has, _ := a.LiveWindow(); a.HasWindow() != (window > 0) || window > 0 && has != window {
-		return false
-	}
-	if !ok || live != floor || recorded[cluster.AnnotationFloor] != strconv.Itoa(int(floor)) {
-		return false
-	}
-	until, err := time.Parse(time.RFC3339, recorded[cluster.AnnotationExpires])
-	return err == nil && until.Sub(now) >= expires.Sub(now)/2 && !until.After(expires)
-}
-
-func objects(client *cluster.Client, a *cluster.Autoscaler) dynamic.ResourceInterface {
-	return client.Dynamic.Resource(a.Resource).Namespace(a.Object.GetNamespace())
-}
-
-// retry calls write with the autoscaler. After a conflict, it reads the autoscaler
-// again and repeats the call.
-func retry(ctx context.Context, client *cluster.Client, a **cluster.Autoscaler, write func(*cluster.Autoscaler) (*unstructured.Unstructured, error)) error {
-	for attempt := 0; ; attempt++ {
-		o, err := write(*a)
-		if err == nil {
-			*a = &cluster.Autoscaler{Resource: (*a).Resource, Object: o}
-			return nil
-		}
-		if !apierrors.IsConflict(err) || attempt == 2 {
-			return cluster.Error("write "+(*a).String()+" in "+(*a).Object.GetNamespace(), err)
-		}
-		o, err = objects(client, *a).Get(ctx, (*a).Object.GetName(), metav1.GetOptions{})
-		if err != nil {
-			return cluster.Error("get "+(*a).String()+" in "+(*a).Object.GetNamespace(), err)
-		}
-		*a = &cluster.Autoscaler{Resource: (*a).Resource, Object: o}
-	}
 }

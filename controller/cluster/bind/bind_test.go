@@ -103,10 +103,11 @@ type fixture struct {
 	t      testing.TB
 	server *clustertest.Server
 	client *cluster.Client
-	target float64       // the target CPU utilization of the decisions, 0 for the user's own
-	window int32         // the stabilization window of the decisions, 0 for the user's own
-	floors []int32       // the floors of the decisions, one every five minutes; none if it stays the same
-	live   *schemas.Live // of the decisions
+	target float64        // the target CPU utilization of the decisions, 0 for the user's own
+	window int32          // the stabilization window of the decisions, 0 for the user's own
+	floors []int32        // the floors of the decisions, one every five minutes; none if it stays the same
+	reason schemas.Reason // of the decisions, if it is not FloorRaised
+	live   *schemas.Live  // of the decisions
 }
 
 func start(t testing.TB, documents string) *fixture {
@@ -141,6 +142,9 @@ func (f *fixture) write(components []*cluster.Component, floor int32, at time.Ti
 	d := &schemas.Decision{
 		Component: c.ID, Time: at, Policy: policy, MinReplicas: floor, MaxReplicas: policy.MaxReplicas,
 		Reason: schemas.FloorRaised, Message: "test", Expires: at.Add(time.Hour), Live: f.live,
+	}
+	if f.reason != "" {
+		d.Reason = f.reason
 	}
 	for i, n := range f.floors {
 		if i > 0 && n == f.floors[i-1] {
@@ -234,9 +238,16 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minRe
 			where: "horizontalpodautoscalers/web minReplicas", binder: bind.FloorName},
 		{name: "a vertical autoscaler that only recommends: a floor", cluster: workload("Deployment", both) + userHPA + vpa(`, updatePolicy: {updateMode: "Off"}`),
 			where: "horizontalpodautoscalers/web minReplicas", binder: bind.FloorName},
-		{name: "an autoscaler that something else keeps: none",
+		{name: "an autoscaler that an operator keeps: a floor",
 			cluster: workload("Deployment", both) + strings.Replace(userHPA, "uid: hpa}", "uid: hpa, ownerReferences: [{apiVersion: x/v1, kind: Platform, name: p, uid: p, controller: true}]}", 1),
-			binder:  bind.FloorName, code: framework.Rejected, reason: schemas.TargetNotScalable, message: "HorizontalPodAutoscaler/web is kept by Platform/p"},
+			binder:  bind.FloorName, where: "horizontalpodautoscalers/web minReplicas"},
+		{name: "a canary of Flagger: none",
+			cluster: workload("Deployment", both) + userHPA + strings.NewReplacer("name: web", "name: web-primary", "uid: hpa", "ownerReferences: [{apiVersion: flagger.app/v1beta1, kind: Canary, name: c, uid: c, controller: true}]").Replace(userHPA),
+			binder:  bind.FloorName, code: framework.Rejected, reason: schemas.TargetNotScalable, message: "Deployment/web-primary gets the floors"},
+		{name: "a ScaledObject that may not scale out: none", cluster: workload("Deployment", both) + strings.Replace(scaledObject, "uid: so}", `annotations: {autoscaling.keda.sh/paused-scale-out: "true"}}`, 1),
+			binder: bind.FloorName, code: framework.Rejected, reason: schemas.TargetNotScalable, message: "ScaledObject/web is paused"},
+		{name: "a ScaledObject that idles: none", cluster: workload("Deployment", both) + strings.Replace(scaledObject, "  triggers:", "  idleReplicaCount: 0\n  triggers:", 1),
+			binder: bind.FloorName, code: framework.Rejected, reason: schemas.TargetNotScalable, message: "idleReplicaCount"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			f := start(t, tt.cluster)
@@ -455,10 +466,10 @@ func TestANumberThatTheUserChangesWhileAFloorIsGivenBackStays(t *testing.T) {
 func TestNothingIsWrittenWhereNothingChanged(t *testing.T) {
 	for _, tt := range []struct {
 		name, documents string
-		writes          int // of one floor
+		writes          int // of a new expiry
 	}{
-		{"a user's autoscaler", workload("Deployment", both) + userHPA, 2},
-		{"a ScaledObject", workload("Deployment", both) + scaledObject, 2},
+		{"a user's autoscaler", workload("Deployment", both) + userHPA, 1},
+		{"a ScaledObject", workload("Deployment", both) + scaledObject, 1},
 		{"one of ours", workload("Deployment", both), 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

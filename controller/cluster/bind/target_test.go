@@ -38,7 +38,7 @@ func TestADeploymentUnderATarget(t *testing.T) {
 		{"of the same manifest", "helm", "60", 80, 60},
 		{"of the same manifest by somebody else", "ci", "60", 80, 60},
 		{"of another target", "helm", "75", 80, 75},
-		{"of the very target", "helm", "80", 80, 80},
+		{"of the very target, which is an echo", "helm", "80", 80, 60},
 		{"of a higher one", "helm", "90", 90, 90},
 	} {
 		for name, floor := range map[string]int32{"with a floor": 5, "without a floor": 1} {

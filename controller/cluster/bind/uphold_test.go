@@ -74,7 +74,7 @@ func TestADeploymentUnderAFloor(t *testing.T) {
 			{"of the same manifest", "helm", kind.number, 5, kind.own},
 			{"of the same manifest by somebody else", "ci", kind.number, 5, kind.own},
 			{"of another number", "helm", "  " + kind.field + ": 3\n", 5, 3},
-			{"of the very number of the floor", "helm", "  " + kind.field + ": 5\n", 5, 5},
+			{"of the very number of the floor, which is an echo", "helm", "  " + kind.field + ": 5\n", 5, kind.own},
 			{"of a higher one", "helm", "  " + kind.field + ": 7\n", 7, 7},
 			{"that leaves the number open", "helm", "", 5, kind.open},
 		} {

@@ -184,6 +184,8 @@ func (c *Catalog) GiveBack(id schemas.ComponentID, ours bool) string {
 	switch {
 	case e == nil:
 		return absent
+	case c.policies.Paused(id):
+		return cluster.Paused
 	case e.problem != nil:
 		return ""
 	case e.policy.Mode != schemas.Auto:

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/utils/clock"
@@ -35,17 +36,23 @@ type Options struct {
 }
 
 // Cluster implements [controller.Cluster]. While [Cluster.Run] runs, it keeps a copy of the
-// cluster's autoscalers and policies, and checks the copy for work. Before it writes, it
-// reads the current state from the API server.
+// cluster's autoscalers and policies, and checks the copy for work. The API server refuses
+// a write that rests on an outdated copy.
 type Cluster struct {
 	client *cluster.Client
 	opts   Options
 	cache  *watch.Cache
+	quick  *cluster.Client // with the limit keeperQPS
+	keeper *bind.Keeper
+	paused atomic.Bool // the whole installation
 	// changed has room for one signal. More are not needed, because the receiver
 	// checks everything.
 	changed chan struct{}
 
 	mu       sync.Mutex
+	listing  listing
+	all      []*v1alpha1.ScalingPolicy // also those without an effect
+	names    map[cluster.ServiceKey][]v1alpha1.GivenName
 	policies cluster.Policies
 	found    map[schemas.ComponentID]*cluster.Component
 	ensured  error // why a service has no policy
@@ -68,6 +75,11 @@ func New(client *cluster.Client, opts Options) *Cluster {
 	}
 	cl := &Cluster{client: client, opts: opts, changed: make(chan struct{}, 1)}
 	cl.cache = watch.New(client, watch.Options{Namespaces: opts.Scope.Namespaces, Changed: cl.change, Clock: opts.Clock, Log: opts.Log})
+	cl.quick = client
+	if quick, err := client.WithLimit(keeperQPS); err == nil { // the same configuration has worked before
+		cl.quick = quick
+	}
+	cl.keeper = bind.NewKeeper(cl.quick, opts.Scope.Namespaces...)
 	return cl
 }
 
@@ -84,19 +96,25 @@ func (cl *Cluster) Changed() <-chan struct{} { return cl.changed }
 
 // Run updates the copy until ctx ends. It may then be called again. Without Run, every call
 // lists all objects.
-func (cl *Cluster) Run(ctx context.Context) { cl.cache.Run(ctx) }
+func (cl *Cluster) Run(ctx context.Context) {
+	var all sync.WaitGroup
+	all.Go(func() { cl.followPause(ctx) })
+	cl.cache.Run(ctx)
+	all.Wait()
+}
 
 // look returns the policies and autoscalers, and whether they come from the copy.
-func (cl *Cluster) look(ctx context.Context) (p cluster.Policies, unreadable map[string]error, scalers *cluster.Autoscalers, copied bool, err error) {
-	p, unreadable, known := cl.cache.Policies()
+func (cl *Cluster) look(ctx context.Context) (w wishes, scalers *cluster.Autoscalers, copied bool, err error) {
+	w, known := cl.copiedWishes()
 	scalers, ok := cl.cache.Autoscalers()
 	if known && ok {
-		return p, unreadable, scalers, true, nil
+		return w, scalers, true, nil
 	}
-	if p, unreadable, err = cl.client.Policies(ctx, cl.opts.Scope.Namespaces...); err == nil {
-		scalers, err = cl.client.Autoscalers(ctx, cl.opts.Scope.Namespaces...)
+	if w = cl.listedWishes(ctx); w.err != nil {
+		return w, nil, false, w.err
 	}
-	return p, unreadable, scalers, false, err
+	scalers, err = cl.client.Autoscalers(ctx, cl.opts.Scope.Namespaces...)
+	return w, scalers, false, err
 }
 
 // Discover implements [controller.Cluster]. If a policy cannot be created, the next Publish
@@ -104,29 +122,32 @@ func (cl *Cluster) look(ctx context.Context) (p cluster.Policies, unreadable map
 func (cl *Cluster) Discover(ctx context.Context) ([]controller.Component, error) {
 	// The policies are read before the components. A policy that is created in between
 	// then belongs to a known component.
-	policies, unreadable, scalers, copied, err := cl.look(ctx)
+	w, scalers, copied, err := cl.look(ctx)
 	if err != nil {
 		return nil, err
 	}
-	found, err := cl.client.ComponentsUnder(ctx, cl.opts.Scope, scalers)
+	scalers.UseNames(w.all)
+	found, err := cl.components(ctx, scalers, copied)
 	if err != nil {
 		return nil, err
 	}
-	blocked := func(c *cluster.Component) error { return unreadable[policyOf(c.ID)] }
-	lacks := func(c *cluster.Component) bool { return policies[serviceOf(c.ID)] == nil && blocked(c) == nil }
+	blocked := func(c *cluster.Component) error { return w.blocked(c.ID) }
+	lacks := func(c *cluster.Component) bool { return w.policies[serviceOf(c.ID)] == nil && blocked(c) == nil }
 	if copied && slices.ContainsFunc(found, lacks) {
 		// The policies may exist, although the copy does not have them yet.
-		if policies, unreadable, err = cl.client.Policies(ctx, cl.opts.Scope.Namespaces...); err != nil {
-			return nil, err
+		if w = cl.listedWishes(ctx); w.err != nil {
+			return nil, w.err
 		}
 	}
-	cl.warn(unreadable)
+	cl.warn(w.unreadable)
+	policies := w.policies
 	without := slices.DeleteFunc(slices.Clone(found), func(c *cluster.Component) bool { return !lacks(c) })
 	_, ensured := cl.client.EnsurePolicies(ctx, policies, without)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	cl.mu.Lock()
+	cl.all, cl.names = w.all, cluster.GivenNames(w.all, found)
 	cl.policies, cl.ensured, cl.found = policies, ensured, make(map[schemas.ComponentID]*cluster.Component, len(found))
 	for _, c := range found {
 		cl.found[c.ID] = c
@@ -169,11 +190,13 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 			out.Floor, out.Expires = &floor, expires
 		}
 		_, out.Held = a.Object.GetAnnotations()[cluster.AnnotationFloor]
-		out.Live = a.LiveFloor()
+		out.Live, out.Contest = a.LiveFloor(), a.Contest()
 		out.Least, out.Most = a.Bounds().Min, a.Bounds().Max
 	}
 	own := policies[serviceOf(c.ID)]
 	switch policy, err := policies.Policy(c); {
+	case policies.Paused(c.ID):
+		out.Mode, out.Paused = schemas.Off, true
 	case unreadable != nil:
 		out.Problem = unreadable.Error()
 	case err != nil:
@@ -206,9 +229,8 @@ func policyOf(id schemas.ComponentID) string {
 // ReconcileFloors implements [controller.Cluster].
 func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func(schemas.ComponentID) bool) (controller.Reconciled, error) {
 	scalers, ok := cl.cache.Autoscalers()
-	policies, unreadable, known := cl.cache.Policies()
-	copied := func() wishes { return wishes{policies, unreadable, nil} }
-	if ok && known && !bind.Due(scalers, now, cl.unwanted(keep, copied)) {
+	copied, known := cl.copiedWishes()
+	if ok && known && !cl.keeper.Due(scalers, now, cl.unwanted(keep, func() wishes { return copied })) {
 		return controller.Reconciled{Next: bind.NextMove(scalers)}, nil
 	}
 	// If the local clock is ahead, valid floors would all expire at once.
@@ -217,11 +239,19 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 		return controller.Reconciled{}, err
 	}
 	now = now.Add(-ahead)
-	listed := sync.OnceValue(func() wishes {
-		p, unreadable, err := cl.client.Policies(ctx, cl.opts.Scope.Namespaces...)
-		return wishes{p, unreadable, err}
+	if !ok {
+		if scalers, err = cl.client.Autoscalers(ctx, cl.opts.Scope.Namespaces...); err != nil {
+			return controller.Reconciled{}, err
+		}
+	}
+	suspected := cl.unwanted(keep, func() wishes { return copied })
+	confirmed := cl.unwanted(keep, sync.OnceValue(func() wishes { return cl.listedWishes(ctx) }))
+	done, err := cl.keeper.Reconcile(ctx, scalers, now, func(id schemas.ComponentID, ours bool) string {
+		if known && suspected(id, ours) == "" { // only a release needs the newest policies
+			return ""
+		}
+		return confirmed(id, ours)
 	})
-	done, err := bind.Reconcile(ctx, cl.client, now, cl.unwanted(keep, listed), cl.opts.Scope.Namespaces...)
 	t := controller.Reconciled{Replaced: done.Replaced, Restored: done.Restored, Contested: done.Contested, Moved: done.Moved}
 	if ok { // otherwise, there is no copy
 		// A change of an autoscaler causes another turn.
@@ -241,7 +271,7 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 
 // SetLiveFloors implements [controller.Cluster].
 func (cl *Cluster) SetLiveFloors(ctx context.Context, now time.Time, floors map[schemas.ComponentID]schemas.LiveFloor) (int, error) {
-	_, _, scalers, _, err := cl.look(ctx)
+	_, scalers, _, err := cl.look(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -253,6 +283,39 @@ type wishes struct {
 	policies   cluster.Policies
 	unreadable map[string]error
 	err        error
+	all        []*v1alpha1.ScalingPolicy // also those without an effect
+	paused     bool                      // the whole installation
+}
+
+func (cl *Cluster) wishesOf(all []*v1alpha1.ScalingPolicy, unreadable map[string]error, err error) wishes {
+	w := wishes{cluster.NewPolicies(all), unreadable, err, all, cl.paused.Load()}
+	if w.paused {
+		w.policies.Pause()
+	}
+	return w
+}
+
+func (cl *Cluster) copiedWishes() (wishes, bool) {
+	all, unreadable, ok := cl.cache.ListPolicies()
+	return cl.wishesOf(all, unreadable, nil), ok
+}
+
+func (cl *Cluster) listedWishes(ctx context.Context) wishes {
+	if paused, err := cl.quick.AllPaused(ctx); err == nil && cl.paused.Swap(paused) != paused { // followPause logs an error
+		cl.change()
+	}
+	return cl.wishesOf(cl.quick.ListPolicies(ctx, cl.opts.Scope.Namespaces...))
+}
+
+// blocked returns the error of a component's policy, if that cannot be read.
+func (w *wishes) blocked(id schemas.ComponentID) error {
+	for _, err := range w.unreadable {
+		var p *cluster.UnreadablePolicy
+		if errors.As(err, &p) && p.Key == serviceOf(id) && w.policies[p.Key] == nil {
+			return err
+		}
+	}
+	return w.unreadable[policyOf(id)]
 }
 
 // unwanted returns a function with the reason why a component may no longer have a floor. If
@@ -267,10 +330,13 @@ func (cl *Cluster) unwanted(keep func(schemas.ComponentID) bool, read func() wis
 			return "the component is gone"
 		}
 		if c == nil { // not discovered yet
-			c = &cluster.Component{ID: id}
+			c, ours = &cluster.Component{ID: id}, false // whether it may keep its autoscaler is unknown
 		}
 		w := read()
-		if w.err != nil || w.unreadable[policyOf(id)] != nil {
+		if w.paused || w.policies.Paused(id) {
+			return cluster.Paused
+		}
+		if w.err != nil || w.blocked(id) != nil {
 			return ""
 		}
 		policy, err := w.policies.Policy(c)
@@ -297,7 +363,7 @@ type update struct {
 // component.
 func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int, error) {
 	cl.mu.Lock()
-	policies, ensured := cl.policies, cl.ensured
+	all, names, policies, ensured := cl.all, cl.names, cl.policies, cl.ensured
 	cl.mu.Unlock()
 	of := map[cluster.ServiceKey][]controller.State{}
 	for _, s := range states {
@@ -311,7 +377,15 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 			continue
 		}
 		status := Status(p, of[key], now)
+		status.Names = names[key]
 		updates = append(updates, update{p, status, differs(&p.Status, &status)})
+	}
+	for _, p := range all {
+		if key := (cluster.ServiceKey{Namespace: p.Namespace, Service: p.Spec.Service}); policies[key].Name != p.Name {
+			status := overridden(p, policies[key], now)
+			status.Names = names[key]
+			updates = append(updates, update{p, status, differs(&p.Status, &status)})
+		}
 	}
 	slices.SortFunc(updates, func(a, b update) int {
 		return cmp.Or(-compareBool(a.important, b.important), cmp.Compare(a.policy.Namespace, b.policy.Namespace), cmp.Compare(a.policy.Name, b.policy.Name))
@@ -321,8 +395,13 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 		if written == cl.opts.Writes {
 			break
 		}
+		yielded, err := cl.client.Yield(ctx, u.policy)
+		if err != nil && !cluster.IsForbidden(err) { // Roles that were written for an earlier release lack the right
+			errs = append(errs, err)
+		}
+		yielded = yielded && err == nil
 		done, err := cl.client.UpdateStatus(ctx, u.policy, u.status)
-		if done {
+		if done || yielded {
 			written++
 		}
 		if err != nil {
@@ -353,7 +432,7 @@ func compareBool(a, b bool) int {
 
 // differs reports whether two statuses differ in more than details.
 func differs(a, b *v1alpha1.ScalingPolicyStatus) bool {
-	if a.ObservedGeneration != b.ObservedGeneration || a.Mode != b.Mode || a.Summary != b.Summary || a.Replicas != b.Replicas || len(a.Components) != len(b.Components) || len(a.Conditions) != len(b.Conditions) {
+	if a.ObservedGeneration != b.ObservedGeneration || a.Mode != b.Mode || a.Note != b.Note || a.Summary != b.Summary || a.Replicas != b.Replicas || len(a.Components) != len(b.Components) || len(a.Conditions) != len(b.Conditions) {
 		return true
 	}
 	for i := range a.Conditions {

@@ -1,12 +1,14 @@
 package clusterstate
 
 import (
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/self-scaling/self-scaling/controller"
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -18,6 +20,9 @@ const (
 	reasonNoComponents = "NoComponents" // the service has no component in the cluster
 	reasonInvalid      = "InvalidPolicy"
 	reasonNoConflict   = "NoConflict"
+	reasonPaused       = "Paused"
+	reasonOverridden   = "Overridden" // another policy of the service counts
+	reasonContested    = "Contested"  // the target or the window is given up
 )
 
 // Status returns the status of a policy from the states of the service's components,
@@ -27,6 +32,7 @@ func Status(p *v1alpha1.ScalingPolicy, states []controller.State, now time.Time)
 	s := v1alpha1.ScalingPolicyStatus{
 		ObservedGeneration: p.Generation,
 		Mode:               p.Mode(),
+		Note:               note(p, states),
 	}
 	before := map[string]*v1alpha1.ComponentStatus{}
 	for i := range p.Status.Components {
@@ -55,6 +61,36 @@ func Status(p *v1alpha1.ScalingPolicy, states []controller.State, now time.Time)
 		c.ObservedGeneration, c.LastTransitionTime = p.Generation, metav1.NewTime(now)
 		meta.SetStatusCondition(&s.Conditions, c)
 	}
+	return s
+}
+
+// note says what overrides the mode of a service.
+func note(p *v1alpha1.ScalingPolicy, states []controller.State) string {
+	if cluster.IsPaused(p) {
+		return "paused"
+	}
+	var auto []string
+	for i := range states {
+		if states[i].Mode == schemas.Auto {
+			auto = append(auto, states[i].ID.Component)
+		}
+	}
+	if p.Mode() == schemas.Auto || len(auto) == 0 {
+		return ""
+	}
+	return "Auto for " + strings.Join(auto, ", ")
+}
+
+// overridden returns the status of a policy that has no effect, because another one counts.
+func overridden(p, counts *v1alpha1.ScalingPolicy, now time.Time) v1alpha1.ScalingPolicyStatus {
+	s := v1alpha1.ScalingPolicyStatus{ObservedGeneration: p.Generation, Note: "no effect: " + counts.Name + " counts"}
+	if was := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionReady); was != nil {
+		s.Conditions = []metav1.Condition{*was}
+	}
+	meta.SetStatusCondition(&s.Conditions, metav1.Condition{
+		Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, ObservedGeneration: p.Generation, LastTransitionTime: metav1.NewTime(now), Reason: reasonOverridden,
+		Message: "this policy has no effect, because " + v1alpha1.Kind + " " + counts.Name + " counts for the same service; delete one of them",
+	})
 	return s
 }
 
@@ -106,6 +142,8 @@ func ready(states []controller.State) metav1.Condition {
 	switch {
 	case len(states) == 0:
 		c.Status, c.Reason, c.Message = metav1.ConditionFalse, reasonNoComponents, "the service has no component in the cluster"
+	case states[0].Paused:
+		c.Reason, c.Message = reasonPaused, "the service is paused, whatever its modes are"
 	case !managed:
 		c.Reason, c.Message = reasonNoneManaged, "no component is in mode Auto"
 	}
@@ -118,6 +156,11 @@ func conflict(states []controller.State) metav1.Condition {
 	for i := range states {
 		if s := &states[i]; s.Conflict != "" {
 			return metav1.Condition{Type: v1alpha1.ConditionConflict, Status: metav1.ConditionTrue, Reason: string(schemas.TargetNotScalable), Message: s.ID.Component + ": " + s.Conflict}
+		}
+	}
+	for i := range states {
+		if s := &states[i]; s.Contest != "" {
+			return metav1.Condition{Type: v1alpha1.ConditionConflict, Status: metav1.ConditionTrue, Reason: reasonContested, Message: s.ID.Component + ": " + s.Contest}
 		}
 	}
 	return metav1.Condition{Type: v1alpha1.ConditionConflict, Status: metav1.ConditionFalse, Reason: reasonNoConflict, Message: "nobody else owns a number of replicas"}

@@ -71,6 +71,8 @@ type Server struct {
 	// Fail is called before every request. If it returns a status, that is the
 	// response. It is optional.
 	Fail func(method, path string) *apierrors.StatusError
+	// Admit may change an update before it is stored, as mutating admission does. It is optional.
+	Admit func(old, o *unstructured.Unstructured, manager string)
 	// Behind is the time by which the server's clock is behind, in the dates
 	// of its responses.
 	Behind time.Duration
@@ -596,7 +598,7 @@ func (s *Server) store(gvr schema.GroupVersionResource, kind Kind, live, o *unst
 	if err != nil {
 		return nil, err
 	}
-	return s.keep(gvr, managed.(*unstructured.Unstructured)), nil
+	return s.keep(gvr, managed.(*unstructured.Unstructured), manager), nil
 }
 
 // apply is a server-side apply.
@@ -626,7 +628,7 @@ func (s *Server) apply(gvr schema.GroupVersionResource, kind Kind, live *unstruc
 	}
 	o := applied.(*unstructured.Unstructured)
 	s.complete(live, o)
-	return s.keep(gvr, o), nil
+	return s.keep(gvr, o, manager), nil
 }
 
 // complete sets the fields that a server sets.
@@ -642,11 +644,14 @@ func (s *Server) complete(live, o *unstructured.Unstructured) {
 	}
 }
 
-func (s *Server) keep(gvr schema.GroupVersionResource, o *unstructured.Unstructured) *unstructured.Unstructured {
+func (s *Server) keep(gvr schema.GroupVersionResource, o *unstructured.Unstructured, manager string) *unstructured.Unstructured {
 	if o.GetKind() == "HorizontalPodAutoscaler" {
 		if _, ok, _ := unstructured.NestedInt64(o.Object, "spec", "minReplicas"); !ok {
 			_ = unstructured.SetNestedField(o.Object, int64(1), "spec", "minReplicas") // a fresh map
 		}
+	}
+	if old := s.objects[gvr][key(o)]; old != nil && s.Admit != nil {
+		s.Admit(old, o, manager)
 	}
 	if s.dry {
 		return o.DeepCopy()

@@ -120,6 +120,9 @@ func Examine(ctx context.Context, client *cluster.Client, o Options, found func(
 	case withArgo:
 		checks = append(checks, e.argo, e.secret, e.podSecurity, e.api, e.schedules)
 	}
+	if e.way != nothing {
+		checks = append(checks, e.floors)
+	}
 	for _, check := range checks {
 		if err := ctx.Err(); err != nil {
 			return err

@@ -28,11 +28,17 @@ var argo = []clustertest.Kind{
 }
 
 // core are resources that only these checks read.
-var core = []clustertest.Kind{{APIVersion: "v1", Kind: "Secret", Resource: "secrets"}, {APIVersion: "v1", Kind: "Namespace", Resource: "namespaces"}}
+var core = []clustertest.Kind{{APIVersion: "v1", Kind: "Secret", Resource: "secrets"}, {APIVersion: "v1", Kind: "Namespace", Resource: "namespaces"},
+	{APIVersion: "admissionregistration.k8s.io/v1", Kind: "MutatingWebhookConfiguration", Resource: "mutatingwebhookconfigurations"}}
 
 const whole = `apiVersion: v1
 kind: Namespace
 metadata: {name: release, labels: {pod-security.kubernetes.io/enforce: restricted}}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata: {name: floors, labels: {app.kubernetes.io/part-of: self-scaling, self-scaling.github.io/installation: release}}
+webhooks: [{clientConfig: {caBundle: eA==}}]
 ---
 apiVersion: v1
 kind: Secret
@@ -132,8 +138,8 @@ status: {conditions: [{type: Ready, status: "True"}]}
 
 func TestAWholeInstallationHasNoFindings(t *testing.T) {
 	ok, rest := examine(t, kinds(), whole, nil)
-	if diff := cmp.Diff([]string(nil), rest); diff != "" || ok != 11 {
-		t.Errorf("%d checks are ok, want 11; the rest (-want +got):\n%s", ok, diff)
+	if diff := cmp.Diff([]string(nil), rest); diff != "" || ok != 12 {
+		t.Errorf("%d checks are ok, want 12; the rest (-want +got):\n%s", ok, diff)
 	}
 }
 
@@ -155,8 +161,8 @@ func TestOnlyWhatTheInstallationNeedsIsChecked(t *testing.T) {
 	}{
 		{"a cluster without an installation", kinds(), without("namespace: release") + "---\n", 7},
 		{"one pod", append(clustertest.Kinds(), core...), strings.Replace(without("kind: Secret", "kind: CronWorkflow"),
-			"kind: Deployment\nmetadata: {name: self-scaling-controller", "kind: StatefulSet\nmetadata: {name: self-scaling-standalone", 1), 8},
-		{"plain Jobs", append(clustertest.Kinds(), core...), without("CronWorkflow") + config, 9},
+			"kind: Deployment\nmetadata: {name: self-scaling-controller", "kind: StatefulSet\nmetadata: {name: self-scaling-standalone", 1), 9},
+		{"plain Jobs", append(clustertest.Kinds(), core...), without("CronWorkflow") + config, 10},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if ok, rest := examine(t, tt.kinds, tt.documents, nil); ok != tt.ok || len(rest) > 0 {
@@ -174,6 +180,9 @@ func TestEveryLackIsNamedWithARemedy(t *testing.T) {
 		want      []string // parts of the one finding
 	}{
 		{"no metrics of any pod", kinds(), without("kind: PodMetrics\n"), []string{"metrics API warning:", "metrics-server"}},
+		{"no admission", kinds(), without("kind: MutatingWebhook"), []string{"Floors warning:", "may delete the pods", "keepFloors"}},
+		{"a webhook without a certificate", kinds(), strings.Replace(whole, "caBundle: eA==", "", 1), []string{"Floors warning:", "has no certificate"}},
+		{"a pause", kinds(), whole + "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: self-scaling-pause, namespace: release}\n", []string{"Floors warning:", "resume --all"}},
 		{"no Argo", append(clustertest.Kinds(), core...), without("CronWorkflow"),
 			[]string{"Argo Workflows warning:", "does not serve workflows", "engine=jobs"}},
 		{"Argo's resources without its controller", kinds(), strings.Replace(whole, "name: workflow-controller", "name: other", 1),

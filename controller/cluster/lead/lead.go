@@ -11,6 +11,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/leaderelection"
@@ -84,6 +85,19 @@ func (e *Elector) Run(ctx context.Context, work func(context.Context)) error {
 		}
 	}
 	return nil
+}
+
+// Relieved reports whether another process holds the lease, or takes it in the time that a waiting one
+// needs. Call it after [Elector.Run].
+func (e *Elector) Relieved(ctx context.Context) bool {
+	return wait.PollUntilContextTimeout(ctx, e.times.retry/4, 3*e.times.retry, true, func(ctx context.Context) (bool, error) {
+		lease, err := e.client.CoordinationV1().Leases(e.opts.Namespace).Get(ctx, e.opts.Name, metav1.GetOptions{})
+		if err != nil || lease.Spec.RenewTime == nil {
+			return false, nil
+		}
+		holder := ptr.Deref(lease.Spec.HolderIdentity, "")
+		return holder != "" && holder != e.opts.Identity && time.Since(lease.Spec.RenewTime.Time) < e.times.duration, nil
+	}) == nil
 }
 
 // term waits for the lease and holds it until ctx ends or the lease is lost.

@@ -19,7 +19,7 @@ const reasonReleased = "Released"
 // them. The policies stay, and would otherwise go on to show floors that nobody holds. A
 // controller that still runs writes the status again.
 func Forget(ctx context.Context, client *cluster.Client, namespaces ...string) error {
-	policies, _, err := client.Policies(ctx, namespaces...)
+	policies, _, err := client.ListPolicies(ctx, namespaces...)
 	if schemas.CodeOf(err) == schemas.CodeNotFound { // the definition has gone, too
 		return nil
 	}
@@ -31,7 +31,7 @@ func Forget(ctx context.Context, client *cluster.Client, namespaces ...string) e
 		if len(p.Status.Conditions) == 0 { // no controller has seen it
 			continue
 		}
-		status := v1alpha1.ScalingPolicyStatus{ObservedGeneration: p.Generation}
+		status := v1alpha1.ScalingPolicyStatus{ObservedGeneration: p.Generation, Names: p.Status.Names}
 		if was := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionReady); was != nil {
 			status.Conditions = []metav1.Condition{*was}
 		}

@@ -103,7 +103,7 @@ func decode(o *unstructured.Unstructured) policy {
 }
 
 func samePolicy(a, b policy) bool {
-	return a.err == nil && b.err == nil && reflect.DeepEqual(a.policy.Spec, b.policy.Spec)
+	return a.err == nil && b.err == nil && reflect.DeepEqual(a.policy.Spec, b.policy.Spec) && cluster.IsPaused(a.policy) == cluster.IsPaused(b.policy)
 }
 
 // Run updates the copy until ctx ends. It may then be called again, and lists everything
@@ -133,7 +133,16 @@ func (c *Cache) Autoscalers() (*cluster.Autoscalers, bool) {
 // Policies returns the policies, like [cluster.Client.Policies]. It returns false if
 // there is no valid copy. Their specs must not be changed.
 func (c *Cache) Policies() (p cluster.Policies, unreadable map[string]error, ok bool) {
-	p, unreadable = cluster.Policies{}, map[string]error{}
+	all, unreadable, ok := c.ListPolicies()
+	if !ok {
+		return nil, nil, false
+	}
+	return cluster.NewPolicies(all), unreadable, true
+}
+
+// ListPolicies is like [Cache.Policies], but also returns the policies that have no effect.
+func (c *Cache) ListPolicies() (p []*v1alpha1.ScalingPolicy, unreadable map[string]error, ok bool) {
+	unreadable = map[string]error{}
 	for _, t := range c.policies {
 		ok := t.each(func(name string, x policy) {
 			if x.err != nil {
@@ -141,7 +150,7 @@ func (c *Cache) Policies() (p cluster.Policies, unreadable map[string]error, ok 
 				return
 			}
 			own := *x.policy // a caller that writes a status replaces it
-			p.Add(&own)
+			p = append(p, &own)
 		})
 		if !ok {
 			return nil, nil, false

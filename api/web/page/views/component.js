@@ -11,6 +11,7 @@ import {Chart, Table, valueAt} from '../chart.js';
 import {now as serverNow, useGet, useNow, useQuery, useStill} from '../data.js';
 import {Explanation, ReasonBadge} from '../explain.js';
 import {ModeSwitch} from '../modes.js';
+import {Pause} from '../pause.js';
 import {settings} from '../policy.js';
 import {useSettings} from '../settings.js';
 import {Ago, Choice, Empty, Fact, Heading, Loaded, Missing} from '../ui.js';
@@ -44,6 +45,7 @@ export function Component({id}) {
   return html`
     <nav class="crumbs" aria-label="Breadcrumb"><a href="#/components">Components</a> <span aria-hidden="true">/</span> <a href=${address.write('components', {service})}>${id.namespace ? `${id.namespace} / ` : ''}${id.service}</a></nav>
     <${Heading} name=${id.component} actions=${c && html`<${ModeSwitch} components=${[c]} name=${c.key} changed=${refresh} />
+      <${Pause} id=${c.id} paused=${c.paused} changed=${refresh} />
       <button type="button" onClick=${() => choose({edit: 'yes'})}>Settings</button>`}>${id.component}<//>
     <${Loaded} query=${query} what="The component" rows=${3}>${() => html`
       ${c.hindrance && html`<p class="note warn">${c.hindrance}</p>`}

@@ -37,6 +37,8 @@ type Commands struct {
 
 	Services  Func[ServicesOptions]
 	Manage    Func[ManageOptions]
+	Pause     Func[PauseOptions] // and resume
+	Release   Func[ReleaseOptions]
 	Start     Func[StartOptions] // train and infer
 	Runs      Func[RunsOptions]
 	Decisions Func[DecisionsOptions]
@@ -157,7 +159,7 @@ then looks for the installation in kubectl's own cluster.`,
 	root.AddCommand(
 		newVersion(version, console), newDemo(do.Demo, console), newReport(do.Report, console), newReplay(do.Replay, console), newServe(do.Serve, console), newRun(do.Run, console),
 		newForecast(do, console), newHistory(do, console), newBacktest(do.Backtest, console),
-		newServices(do, console), newManage(do, console),
+		newServices(do, console), newManage(do, console), newPause(do, console), newResume(do, console), newRelease(do.Release, console),
 		newStart("train", "Train the models now", do, console),
 		newStart("infer", "Forecast and decide now", do, console),
 		newRuns(do, console), newDecisions(do, console), newExplain(do, console), newBalance(do, console), newDoctor(do.Doctor, console),

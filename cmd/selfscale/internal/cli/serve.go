@@ -28,6 +28,8 @@ type ServeOptions struct {
 	Backfill        time.Duration     // length of the history that the first run reads
 	// Calendars and Zones are those of [RunOptions].
 	Calendars, Zones []string
+	// Webhook names the MutatingWebhookConfiguration to serve. PolicySuffix ends the names of new policies.
+	Webhook, PolicySuffix string
 	// Auth is AuthNone or AuthKubernetes.
 	Auth string
 	// Audience is the audience of tokens, or "" for the API server or self-scaling.
@@ -101,6 +103,8 @@ OpenTelemetry.`,
 	o.register(cmd)
 	flags.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", nil, "namespaces of the components (default: all)")
 	flags.StringVar(&o.Labels, "labels", "", "`presets` of labels that name a component: aeros, assist-iot, aeros-orchestrator, recommended, or pairs service-key=component-key (default: all presets)")
+	flags.StringVar(&o.PolicySuffix, "policy-suffix", "", "`text` at the end of the name of each ScalingPolicy that is created for a new service, such as -found")
+	flags.StringVar(&o.Webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served on port 9443 (default: none)")
 	registerPrometheus(flags, &o.Prometheus, "the metrics API")
 	flags.DurationVar(&o.Backfill, "backfill", 0, "length of the history that the first run reads from Prometheus, such as 336h")
 	registerCalendars(flags, &o.Calendars, &o.Zones)

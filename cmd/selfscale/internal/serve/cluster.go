@@ -20,6 +20,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterservices"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/admission"
 	"github.com/self-scaling/self-scaling/controller/cluster/clientset"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterinference"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
@@ -57,6 +58,7 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		return nil, err
 	}
 	namespace = cmp.Or(o.Namespace, namespace)
+	client.Installation, client.PolicySuffix = namespace, o.PolicySuffix
 	watched := clusterstate.New(client, clusterstate.Options{Scope: scope, Log: log})
 	events, err := clusterstate.NewEvents(watched, namespace, os.Getenv("POD_NAME"))
 	if err != nil {
@@ -84,6 +86,9 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		var all sync.WaitGroup
 		all.Go(func() { watched.Run(ctx) })
 		all.Go(func() { sampler.Run(ctx) })
+		all.Go(func() { admission.Run(ctx, client, o.Webhook, log) })
+		<-ctx.Done()
+		watched.Leave(ctx, nil)
 		all.Wait()
 		return nil
 	}

@@ -1,0 +1,21 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"github.com/self-scaling/self-scaling/api/wire"
+)
+
+// Pause begins or ends the pause of a service or, if service is "", that of the installation.
+func (c *Client) Pause(ctx context.Context, namespace, service string, paused bool) (*wire.Pause, error) {
+	method, path := http.MethodDelete, "v1/pause"
+	if paused {
+		method = http.MethodPut
+	}
+	if service != "" {
+		path += "/" + segments(cmp.Or(namespace, wire.NoNamespace), service)
+	}
+	return send[wire.Pause](ctx, c, method, path, nil, nil)
+}

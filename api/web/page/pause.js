@@ -1,0 +1,34 @@
+// The brake: pausing one service or all of them.
+
+import {html, useState} from './lib.js';
+import * as client from './client.js';
+import * as model from './model.js';
+import {useServer} from './data.js';
+import {Dialog, toast} from './ui.js';
+
+// Pause is the button that pauses or resumes the service of the component id or,
+// without one, all services. changed is called afterwards.
+export function Pause({id, paused, changed}) {
+  const server = useServer();
+  const [asked, ask] = useState(null);
+  if (!server.write || server.paused === undefined || (id && server.paused)) return null;
+  const name = id ? `service ${id.service}` : 'all services';
+  // What the dialog has asked holds, also if somebody else is faster.
+  const verb = asked?.verb ?? (paused ? 'Resume' : 'Pause');
+  const confirm = async () => {
+    ask({verb, busy: true});
+    try {
+      await client.change(verb === 'Pause' ? 'PUT' : 'DELETE', id ? `pause/${model.servicePath(id)}` : 'pause');
+      ask(null);
+      toast(`${verb}d ${name}.`);
+      changed();
+    } catch (error) {
+      ask({verb, error});
+    }
+  };
+  return html`<button type="button" onClick=${() => ask({verb})}>${verb} ${id ? 'service' : 'all'}</button>
+    ${asked && html`<${Dialog} title=${`${verb} ${name}?`} confirm=${verb} busy=${asked.busy} error=${asked.error} onConfirm=${confirm} onCancel=${() => ask(null)}>
+      <p>${verb === 'Pause' ? 'Your own minReplicas, target and window come back within seconds, whatever the mode is. Pods may be removed if usage allows it. All settings stay.'
+        : 'The modes count again. Components in mode Auto get their floors with the next decision.'}</p>
+    <//>`}`;
+}

@@ -1,0 +1,125 @@
+{{- /* Keeps floors through a deployment. It is the function Keep of controller/cluster/admission, in CEL.
+An absent value is -1. It is one mutation, so that an error changes nothing at all. */}}
+{{- if eq (include "self-scaling.keepFloors" .) "policy" }}
+{{- $version := include "self-scaling.mutatingPolicies" . | default "v1" }}
+{{- $mark := "self-scaling.github.io/" }}
+{{- $path := "/metadata/annotations/self-scaling.github.io~1" }}
+{{- $fields := dict
+  "floor" (dict "mark" "floor" "own" "user-min-replicas" "name" "variables.least" "above" list "path" "'/spec/' + variables.least")
+  "target" (dict "mark" "target" "own" "user-target" "name" "(variables.first ? 'targetCPUUtilizationPercentage' : 'metrics')" "above" list "path" "variables.first ? '/spec/targetCPUUtilizationPercentage' : '/spec/metrics/' + string(variables.cpu[1][0]) + '/resource/target/averageUtilization'")
+  "window" (dict "mark" "stabilization-window" "own" "user-stabilization-window" "name" "'stabilizationWindowSeconds'" "above" (list "behavior" "scaleDown") "path" "'/spec/behavior/scaleDown/stabilizationWindowSeconds'") }}
+apiVersion: admissionregistration.k8s.io/{{ $version }}
+kind: MutatingAdmissionPolicy
+metadata:
+  {{- include "self-scaling.floors.metadata" . | nindent 2 }}
+spec:
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector: {{ include "self-scaling.floors.namespaces" . }}
+    resourceRules:
+      {{- include "self-scaling.floors.rules" . | nindent 6 }}
+      # Unlike for a webhook, the API server cannot convert the result back to this version.
+      - {apiGroups: [autoscaling], apiVersions: [v1], resources: [horizontalpodautoscalers], operations: [UPDATE], scope: Namespaced}
+  matchConditions:
+    {{- include "self-scaling.floors.conditions" . | nindent 4 }}
+  variables:
+    - name: before
+      expression: oldObject.metadata.?annotations.orValue({})
+    - name: marks
+      expression: object.metadata.?annotations.orValue({})
+    - name: managers
+      expression: object.metadata.?managedFields.orValue([])
+    # A policy has no clock, but the API server has just noted the time of this request in managedFields.
+    - name: holds
+      expression: >-
+        '{{ $mark }}floor' in variables.before && variables.marks[?'{{ $mark }}paused'].orValue('false') == 'false' &&
+        variables.managers.exists(m, has(m.time)) &&
+        variables.managers.all(m, !has(m.time) || timestamp(m.time) < timestamp(variables.before['{{ $mark }}expires']))
+    - name: first
+      expression: request.kind.version == 'v1'
+    - name: least
+      expression: "request.kind.kind == 'ScaledObject' ? 'minReplicaCount' : 'minReplicas'"
+    - name: most
+      expression: int(object.spec.?maxReplicas.orValue(object.spec.?maxReplicaCount.orValue(100)))
+    # Each of the next four has two entries: what was, and what is sent.
+    - name: cpu
+      expression: >-
+        [oldObject, object].map(o, o.spec.?metrics.orValue([]).transformList(i, m,
+        m.type == 'Resource' && m.resource.name == 'cpu' && m.resource.target.type == 'Utilization', int(i)))
+    - name: floor
+      expression: "[oldObject, object].map(o, int(o.spec[?variables.least].orValue(-1)))"
+    - name: target
+      expression: >-
+        [oldObject, object].transformList(i, o, size(variables.cpu[i]) != 1 ? int(o.spec.?targetCPUUtilizationPercentage.orValue(-1)) :
+        int(o.spec.metrics[variables.cpu[i][0]].resource.target.?averageUtilization.orValue(-1)))
+    - name: window
+      expression: "[oldObject, object].map(o, int(o.spec.?behavior.?scaleDown.?stabilizationWindowSeconds.orValue(-1)))"
+    {{- range $name, $f := $fields }}
+    {{- $v := printf "variables.%s" $name }}
+    # The {{ $name }} is borrowed, and the request is no backup with its own record.
+    - name: {{ $name }}Kept
+      expression: >-
+        {{ $v }}[0] >= 0 && {{ if ne $name "floor" }}{{ $v }}[1] >= 0 && {{ end }}variables.before[?'{{ $mark }}{{ $f.mark }}'].orValue('') == string({{ $v }}[0]) &&
+        variables.before[?'{{ $mark }}{{ $f.own }}'].orValue('').matches('^([0-9]{1,9}|unset|none)( |$)') &&
+        variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0] != string({{ $v }}[0]) &&
+        ['{{ $mark }}{{ $f.mark }}', '{{ $mark }}{{ $f.own }}'].all(k, !(k in variables.marks) || variables.marks[k] == variables.before[k])
+    - name: {{ $name }}Sent
+      expression: {{ $v }}[1] != {{ $v }}[0]
+    - name: {{ $name }}Value
+      expression: >-
+        {{- if eq $name "floor" }}
+        [[{{ $v }}[0], variables.most].min(), {{ $v }}Sent ? {{ $v }}[1] : -1].max()
+        {{- else if eq $name "target" }}
+        {{ $v }}.max()
+        {{- else }}
+        {{ $v }}[0]
+        {{- end }}
+    - name: {{ $name }}Own
+      expression: >-
+        !{{ $v }}Sent ? variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0] : {{ $v }}[1] < 0 ? 'unset' : string({{ $v }}[1])
+    - name: {{ $name }}Claims
+      expression: >-
+        variables.managers.transformList(i, m, m.?fieldsV1[?'f:spec']{{ range $f.above }}[?'f:{{ . }}']{{ end }}[?('f:' + {{ $f.name }})].hasValue(), int(i))
+    - name: {{ $name }}By
+      expression: >-
+        {{ $v }}Claims.map(i, variables.managers[i]).filter(m, m.operation == 'Apply' && !m.manager.contains(' ')).map(m, string(m.manager))
+    {{- end }}
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          request.options.?fieldManager.orValue('') == 'self-scaling' ?
+          variables.managers.transformList(i, m, m.manager == 'self-scaling' && 'f:spec' in m.fieldsV1,
+          JSONPatch{op: 'remove', path: '/metadata/managedFields/' + string(i) + '/fieldsV1/f:spec'}) :
+          !variables.holds ? [] :
+          (has(object.metadata.annotations) ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}]) +
+          ['component', 'installation', 'expires', 'decided', 'live-floor', 'contested', 'user-min-replicas-by', 'resets', 'target-resets', 'stabilization-window-resets'
+          {{- range $fields }}, '{{ .mark }}', '{{ .own }}'{{ end }}].map(k, '{{ $mark }}' + k in variables.before && !('{{ $mark }}' + k in variables.marks),
+          JSONPatch{op: 'add', path: '{{ $path }}' + k, value: variables.before['{{ $mark }}' + k]})
+          {{- range $name, $f := $fields }}
+          {{- $v := printf "variables.%s" $name }}
+          + (!{{ $v }}Kept ? [] : [
+          JSONPatch{op: 'add', path: {{ $f.path }}, value: {{ $v }}Value},
+          JSONPatch{op: 'add', path: '{{ $path }}{{ $f.mark }}', value: string({{ $v }}Value)}] +
+          (!{{ $v }}Sent ? [] :
+          {{- if eq $name "floor" }}
+          [JSONPatch{op: 'add', path: '{{ $path }}{{ $f.own }}', value: {{ $v }}Own},
+          JSONPatch{op: 'add', path: '{{ $path }}{{ $f.own }}-by', value: {{ $v }}By.join(' ')}] +
+          (size({{ $v }}By) > 0 ? [] : [JSONPatch{op: 'remove', path: '{{ $path }}{{ $f.own }}-by'}])) +
+          {{- else }}
+          [JSONPatch{op: 'add', path: '{{ $path }}{{ $f.own }}', value: ([{{ $v }}Own] + {{ $v }}By).join(' ')}]) +
+          {{- end }}
+          {{ $v }}Claims.map(i, string({{ $v }}Value) != {{ $v }}Own, '/metadata/managedFields/' + string(i) + '/fieldsV1/f:spec{{ range $f.above }}/f:{{ . }}{{ end }}/f:').map(claim,
+          JSONPatch{op: 'move', from: claim + {{ $f.name }}, path: claim + 'lent-' + {{ ternary "'metrics'" $f.name (eq $name "target") }}}))
+          {{- end }}
+---
+apiVersion: admissionregistration.k8s.io/{{ $version }}
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  {{- include "self-scaling.floors.metadata" . | nindent 2 }}
+spec:
+  policyName: {{ include "self-scaling.grant" (list . "floors") }}
+{{- end }}

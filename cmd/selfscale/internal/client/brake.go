@@ -1,0 +1,89 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/bind"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Pause is selfscale pause and selfscale resume.
+func Pause(ctx context.Context, o cli.PauseOptions, c cli.Console) error {
+	api, err := connect(ctx, o.ServerOptions)
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	s, what := service{o.Namespace, o.Service}, "the installation"
+	if s.name != "" {
+		if s.namespace == "" {
+			if s, err = api.service(ctx, "", s.name); err != nil {
+				return err
+			}
+		}
+		what = "service " + s.String()
+	}
+	p, err := api.Pause(ctx, s.namespace, s.name, o.Paused)
+	if err != nil {
+		if status, failed := api.Status(ctx); failed == nil && status.Paused == nil {
+			return schemas.Errorf(schemas.CodeInvalidConfig, "this server has no pause, because it is a demonstration or an earlier release: use selfscale manage --mode Off")
+		}
+		return err
+	}
+	if done, err := cli.WriteAnswer(c.Out, o.Output, p); done {
+		return err
+	}
+	state := "is resumed: its modes count again"
+	switch {
+	case o.Paused:
+		state = "is paused: floors, targets and windows are being given back"
+	case p.Paused:
+		state = "stays paused with the whole installation, until selfscale resume --all"
+	}
+	_, err = fmt.Fprintln(c.Out, what, state)
+	return err
+}
+
+// releaseQPS limits the requests a second of a release. An autoscaler needs two.
+const releaseQPS = 200
+
+// Release is selfscale release.
+func Release(ctx context.Context, o cli.ReleaseOptions, c cli.Console) error {
+	config, _, err := cluster.Config(o.Kubeconfig, o.Context)
+	if err != nil {
+		return err
+	}
+	config.QPS, config.Burst = releaseQPS, releaseQPS
+	client, err := cluster.NewClient(config)
+	if err != nil {
+		return err
+	}
+	client.Installation = o.Installation
+	borrowed, err := bind.ListBorrowed(ctx, client, o.Namespaces...)
+	if err != nil {
+		return err
+	}
+	summary := fmt.Sprintf("autoscalers to give back: %d; nothing was changed", len(borrowed))
+	if !o.DryRun {
+		n, err := bind.ReleaseAll(ctx, client, o.Namespaces...)
+		if ctx.Err() != nil { // unlike other commands, this one has written something
+			err = schemas.Errorf(schemas.CodeUnavailable, "interrupted; run it again for the rest")
+		}
+		if err != nil {
+			return fmt.Errorf("%d of %d autoscalers were given back: %w", n, len(borrowed), err)
+		}
+		summary = fmt.Sprintf("autoscalers given back: %d", n)
+	}
+	if done, err := cli.WriteAnswer(c.Out, o.Output, cli.List[bind.Borrowed]{Items: borrowed}); done {
+		return err
+	}
+	for _, b := range borrowed {
+		fmt.Fprintf(c.Out, "%s in %s: %s\n", b.Autoscaler, b.Namespace, strings.Join(b.Changes, ", "))
+	}
+	_, err = fmt.Fprintln(c.Out, summary)
+	return err
+}

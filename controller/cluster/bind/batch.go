@@ -1,0 +1,87 @@
+package bind
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// workers is the number of autoscalers that are written at a time.
+const workers = 8
+
+// job is the work on one autoscaler of many.
+type job struct {
+	before, after *cluster.Autoscaler
+	rise          loan.Value
+	outcome
+	err error
+}
+
+func (j *job) key() string { return j.before.Object.GetNamespace() + "/" + j.before.String() }
+
+// marked returns the autoscalers with an annotation of self-scaling, or with a lent claim that a
+// replacement has left. It ignores the HPA of a ScaledObject, to which KEDA copies the annotations.
+func marked(all *cluster.Autoscalers) []*cluster.Autoscaler {
+	return slices.DeleteFunc(all.All(), func(a *cluster.Autoscaler) bool {
+		return a.UnderKEDA() || !recorded(a) && !slices.ContainsFunc(loan.Fields[:], func(f loan.Field) bool { return f.Lent(a.Object) })
+	})
+}
+
+func recorded(a *cluster.Autoscaler) bool {
+	marks := a.Object.GetAnnotations()
+	return slices.ContainsFunc(loan.Marks, func(m string) bool { _, ok := marks[m]; return ok }) || a.Owned()
+}
+
+// inScope is [marked] for an installation. Unless it names its namespaces, those of Kubernetes itself
+// are not among them, and a record there is that of another installation.
+func inScope(all *cluster.Autoscalers, installation string, namespaces []string) []*cluster.Autoscaler {
+	return slices.DeleteFunc(marked(all), func(a *cluster.Autoscaler) bool {
+		return installation != "" && len(namespaces) == 0 && strings.HasPrefix(a.Object.GetNamespace(), "kube-") &&
+			a.Object.GetAnnotations()[cluster.AnnotationInstallation] != installation
+	})
+}
+
+// pending returns a job for each autoscaler that is not as wished, the largest rises first.
+func pending(list []*cluster.Autoscaler, installation string, now time.Time, wished wisher) []*job {
+	var out []*job
+	for _, a := range list {
+		w := wished(a)
+		w.installation = installation
+		if q := plan(a, w, now); q.due() {
+			own := *a
+			out = append(out, &job{before: a, after: &own, rise: max(q.rise(), 0), outcome: outcome{untouched: true}})
+		}
+	}
+	slices.SortStableFunc(out, func(a, b *job) int { return cmp.Compare(b.rise, a.rise) })
+	return out
+}
+
+// work does the jobs, and returns those that have written something. An error stops no other job.
+func work(ctx context.Context, client *cluster.Client, jobs []*job, now time.Time, wished wisher) ([]*job, error) {
+	workqueue.ParallelizeUntil(ctx, workers, len(jobs), func(i int) {
+		j := jobs[i]
+		defer func() { // the caller cannot recover for this goroutine
+			if r := recover(); r != nil {
+				j.err = schemas.Errorf(schemas.CodeInternal, "write %s panicked: %v", j.key(), r)
+			}
+		}()
+		j.outcome, j.err = write(ctx, client, j.after, now, wished)
+	})
+	var done []*job
+	errs := []error{ctx.Err()}
+	for _, j := range jobs {
+		if errs = append(errs, j.err); j.err == nil && !j.untouched {
+			done = append(done, j)
+		}
+	}
+	return done, errors.Join(errs...)
+}

@@ -1,0 +1,177 @@
+package bind
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// verb is what a writer wants.
+type verb int
+
+const (
+	decide   verb = iota // hold the floors of a new decision
+	follow               // change the live floor
+	tick                 // do what is due: expire, move, write again after a reset
+	expire               // only expire
+	untune               // give back the target and the window
+	withdraw             // give back everything, but keep a truce
+	release              // give back everything
+	remove               // the same, and delete an autoscaler that self-scaling created
+)
+
+// wish is what a writer wants of one autoscaler.
+type wish struct {
+	verb         verb
+	installation string // of the writer; without one, it may change every record
+	why          string // the reason for giving back
+
+	decision *schemas.Decision
+	whole    *unstructured.Unstructured // with a decision, the autoscaler that self-scaling creates
+	live     schemas.LiveFloor
+}
+
+// outcome is what happens on the way from one record to the next.
+type outcome struct {
+	untouched bool // nothing is written
+	foreign   bool // because the record is that of another installation
+	deleted   bool
+
+	why                                 string // everything is given back for this reason
+	expired, moved, restored, contested bool
+}
+
+// next decides every write to an autoscaler. Once its result is written, the same wish changes nothing
+// more. So a writer can stop after any request, and any other writer can go on.
+func next(r record, w wish, now time.Time) (record, outcome) {
+	expired := !now.Before(r.expires)
+	switch {
+	case w.verb != decide && len(r.stored) == 0 && !r.owned: // at most a lent claim is left
+		return r, outcome{untouched: w.verb == expire}
+	case w.installation != "" && r.installation != "" && w.installation != r.installation && (w.verb != decide || !expired):
+		return r, outcome{untouched: true, foreign: true}
+	case w.verb == remove && r.owned:
+		return r, outcome{deleted: true, why: w.why}
+	case r.contested != "":
+		if w.verb == release || w.verb == remove || expired || r.contested != r.setBy {
+			r.contested = ""
+		}
+		if r = r.givenBack(); r.contested != "" || w.verb != decide {
+			return r, outcome{}
+		}
+	}
+	switch w.verb {
+	case decide:
+		return r.decide(w, now)
+	case follow:
+		return r.follow(w.live, now)
+	case untune:
+		if r.target == 0 && r.window == 0 {
+			return r, outcome{}
+		}
+		r.target, r.window = 0, 0
+		return r.hold(now)
+	case withdraw, release, remove:
+		return r.givenBack(), outcome{why: w.why}
+	}
+	switch {
+	case expired && r.owned && !r.fields[loan.Floor].Borrowed():
+		return r.givenBack(), outcome{}
+	case expired:
+		return r.givenBack(), outcome{why: "it has expired", expired: true}
+	case w.verb == expire, r.owned && len(r.at(now).decided) == len(r.decided):
+		return r, outcome{untouched: true}
+	}
+	return r.hold(now)
+}
+
+// givenBack returns the record with the user's own values.
+func (r record) givenBack() record {
+	r.floor = floor{decided: schemas.Moves{{}}, expires: r.expires}
+	for i, f := range r.fields {
+		r.fields[i] = field{State: f.State, value: f.Own}
+	}
+	return r
+}
+
+// hold gives each field the value that the record asks for at an instant, unless it is contested.
+func (r record) hold(now time.Time) (record, outcome) {
+	floors := len(r.decided)
+	r.floor = r.at(now)
+	out := outcome{moved: len(r.decided) < floors}
+	ownTarget := int32(r.fields[loan.Target].Own)
+	for name, asked := range [...]struct {
+		value int32
+		ok    bool
+	}{
+		loan.Floor:  {min(r.replicas(), int32(r.most)), r.raises(r.replicas())},
+		loan.Target: {r.target, ownTarget > 0 && r.target > ownTarget},
+		loan.Window: {r.window, r.hpa && r.window > 0},
+	} {
+		f := &r.fields[name]
+		if f.resets.Contested() && !now.Before(f.resets.Until()) {
+			f.resets = loan.Resets{}
+		}
+		if f.value = f.Own; !asked.ok || f.resets.Contested() {
+			continue
+		}
+		if f.value = loan.Value(asked.value); !f.Reset || !f.borrowed() || r.owned {
+			continue
+		}
+		if f.resets = f.resets.Add(now); f.resets.Contested() {
+			f.value, out.contested = f.Own, true
+		} else {
+			out.restored = true
+		}
+	}
+	if resets := r.fields[loan.Floor].resets; resets.Contested() {
+		// The target and the window are safe only above floors.
+		r.contested, r.expires = r.setBy, resets.Until()
+		return r.givenBack(), outcome{contested: true}
+	}
+	return r, out
+}
+
+func (r record) decide(w wish, now time.Time) (_ record, out outcome) {
+	d, until := w.decision, r.expires
+	r.component, r.installation = d.Component.String(), cmp.Or(w.installation, r.installation)
+	r.floor = floorOf(d, r.live, now)
+	if w.whole != nil {
+		f := &r.fields[loan.Floor]
+		r.owned, f.Own, f.value = true, loan.Value(min(d.Policy.MinReplicas, d.MaxReplicas)), loan.Floor.Live(w.whole)
+	} else {
+		r.floor = r.above(r.least())
+		r, out = r.hold(now)
+	}
+	// A record that lasts for half of the time is enough. Otherwise every run would write to every
+	// autoscaler only to extend it.
+	kept := r
+	kept.expires = until
+	if until.Sub(now) >= r.expires.Sub(now)/2 && !until.After(r.expires) && !r.changes() && maps.Equal(kept.marks(), r.stored) {
+		return kept, out
+	}
+	return r, out
+}
+
+// follow sets the live floor, where a decision allows one. It leaves expiry and resets to a tick.
+func (r record) follow(live schemas.LiveFloor, now time.Time) (record, outcome) {
+	if r.live == nil || !now.Before(r.expires) || !r.owned && slices.ContainsFunc(r.fields[:], func(f field) bool { return f.Reset }) {
+		return r, outcome{untouched: true}
+	}
+	if live.Replicas > 0 && !r.raises(live.Replicas) {
+		live = schemas.LiveFloor{}
+	}
+	// A floor keeps the explanation with which it began.
+	if live.Replicas == r.live.Replicas && (live.Replicas > 0 || cluster.SpellLiveFloor(live) == r.stored[cluster.AnnotationLiveFloor]) {
+		return r, outcome{}
+	}
+	r.live = &live
+	return r.hold(now)
+}

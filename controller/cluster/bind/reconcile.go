@@ -1,0 +1,212 @@
+package bind
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// componentOf returns the component that a floor was decided for. Anybody who may
+// write an autoscaler may write its annotations, so a component of another namespace
+// is an error.
+func componentOf(a *cluster.Autoscaler) (schemas.ComponentID, error) {
+	id, err := schemas.ParseComponentID(a.Object.GetAnnotations()[cluster.AnnotationComponent])
+	if err == nil && id.Namespace != a.Object.GetNamespace() {
+		err = schemas.Errorf(schemas.CodeInvalidData, "%s in namespace %s names the component %s of another namespace", a, a.Object.GetNamespace(), id)
+	}
+	if err != nil {
+		return schemas.ComponentID{}, err
+	}
+	return id, nil
+}
+
+// GivenBack is a floor that a [Sweep] released.
+type GivenBack struct {
+	Change
+	// Autoscaler names the object, as in "HorizontalPodAutoscaler/web".
+	Autoscaler string
+	// Why is the reason as a clause, as in "the mode is Off".
+	Why string
+	// Expired means that the floor has expired.
+	Expired bool
+}
+
+// GiveBack returns the reason why a component may no longer have a floor, or "". Ours
+// means that the floor is in an autoscaler that self-scaling created.
+type GiveBack func(id schemas.ComponentID, ours bool) string
+
+// Sweep releases floors for which giveBack has a reason, and floors that have expired
+// or whose expiry cannot be read. It changes only autoscalers with an annotation of
+// self-scaling. It continues after an error, and returns the released floors and all
+// errors.
+//
+// An autoscaler that self-scaling created stays when a floor expires, with the
+// operator's own minimum. Otherwise nothing would scale the workload.
+func Sweep(ctx context.Context, client *cluster.Client, now time.Time, giveBack GiveBack, namespaces ...string) ([]GivenBack, error) {
+	all, err := client.Autoscalers(ctx, namespaces...)
+	if err != nil {
+		return nil, err
+	}
+	wished := upkeep(all, expire, giveBack)
+	done, err := work(ctx, client, pending(inScope(all, client.Installation, namespaces), client.Installation, now, wished), now, wished)
+	return tally(done).GivenBack, err
+}
+
+// replaced is the reason for the deletion of an autoscaler that self-scaling created.
+const replaced = "the user has created an autoscaler"
+
+// upkeep returns the wishes for autoscalers with a record: to give back what may no longer be held, and
+// otherwise the verb. It calls giveBack from one goroutine at a time.
+func upkeep(all *cluster.Autoscalers, otherwise verb, giveBack GiveBack) wisher {
+	var mu sync.Mutex
+	return func(a *cluster.Autoscaler) wish {
+		mu.Lock()
+		defer mu.Unlock()
+		owner, ours := all.Owner(a.Target(), nil), a.Owned()
+		if ours && len(owner.Users) > 0 && otherwise == tick {
+			return wish{verb: remove, why: replaced}
+		}
+		if !recorded(a) {
+			return wish{verb: otherwise}
+		}
+		id, err := componentOf(a)
+		if err != nil {
+			return wish{verb: remove, why: "its annotations do not tell whose it is"}
+		}
+		switch why := giveBack(id, ours); {
+		case why == cluster.Paused: // an autoscaler of self-scaling goes on scaling by usage
+			return wish{verb: release, why: why}
+		case !ours && owner.Conflict != "" && cmp.Or(why, owner.Conflict) == owner.Conflict:
+			return wish{verb: withdraw, why: owner.Conflict}
+		case why != "":
+			return wish{verb: remove, why: why}
+		}
+		return wish{verb: otherwise}
+	}
+}
+
+// Due reports whether [Reconcile] would change one of these autoscalers. They may
+// come from a cache, because Reconcile itself reads the API server.
+func Due(all *cluster.Autoscalers, now time.Time, giveBack GiveBack) bool {
+	return len(pending(marked(all), "", now, upkeep(all, tick, giveBack))) > 0
+}
+
+// Reconciled is the result of [Reconcile].
+type Reconciled struct {
+	// Replaced are the components whose autoscaler was deleted, because the user has
+	// created one.
+	Replaced  []schemas.ComponentID
+	GivenBack []GivenBack
+	// Restored are the components whose floor somebody had removed. Contested are
+	// those whose floor is not restored, because somebody removes it again and again.
+	Restored, Contested []schemas.ComponentID
+	// Moved is the number of floors that were changed because the time for another one had come.
+	Moved int
+}
+
+// Reconcile does the work of [Sweep]. It also deletes an autoscaler that self-scaling
+// created if the user has created one for the same workload, restores a floor that
+// somebody removed before it expired, and writes the next floor of a decision when its
+// time has come. The control loop calls it then, and when an autoscaler has changed.
+func Reconcile(ctx context.Context, client *cluster.Client, now time.Time, giveBack GiveBack, namespaces ...string) (Reconciled, error) {
+	all, err := client.Autoscalers(ctx, namespaces...)
+	if err != nil {
+		return Reconciled{}, err
+	}
+	return NewKeeper(client, namespaces...).Reconcile(ctx, all, now, giveBack)
+}
+
+func tally(done []*job) (t Reconciled) {
+	for _, j := range done {
+		id, bad := componentOf(j.before)
+		switch {
+		case j.why == replaced:
+			if bad == nil {
+				t.Replaced = append(t.Replaced, id)
+			}
+		case j.why != "":
+			back := GivenBack{Change{Component: id, Before: number(j.before)}, j.before.String(), j.why, j.expired}
+			if !j.deleted {
+				back.After = number(j.after)
+			}
+			t.GivenBack = append(t.GivenBack, back)
+		case j.contested:
+			t.Contested = append(t.Contested, id)
+		case j.restored:
+			t.Restored = append(t.Restored, id)
+		}
+		if j.moved {
+			t.Moved++
+		}
+	}
+	return t
+}
+
+// Keeper does the work of [Reconcile] again and again, from a copy of the autoscalers. It works by key:
+// only an autoscaler that is due causes requests, and one that keeps failing waits longer each time,
+// without delaying the others.
+type Keeper struct {
+	client     *cluster.Client
+	namespaces []string
+
+	mu      sync.Mutex
+	backoff workqueue.TypedRateLimiter[string]
+	failed  map[string]failure
+}
+
+type failure struct {
+	err   error
+	until time.Time
+}
+
+// NewKeeper returns a keeper for the namespaces or, if none is given, for all of them.
+func NewKeeper(client *cluster.Client, namespaces ...string) *Keeper {
+	return &Keeper{client: client, namespaces: namespaces, backoff: workqueue.NewTypedItemExponentialFailureRateLimiter[string](time.Second, 30*time.Second)}
+}
+
+func (k *Keeper) pending(all *cluster.Autoscalers, now time.Time, wished wisher) []*job {
+	return pending(inScope(all, k.client.Installation, k.namespaces), k.client.Installation, now, wished)
+}
+
+// Due is [Due] for the records of the keeper's installation.
+func (k *Keeper) Due(all *cluster.Autoscalers, now time.Time, giveBack GiveBack) bool {
+	return len(k.pending(all, now, upkeep(all, tick, giveBack))) > 0
+}
+
+// Reconcile is [Reconcile] for autoscalers that may come from a cache. The API server refuses a write
+// that rests on an outdated one, which is then read and decided again.
+func (k *Keeper) Reconcile(ctx context.Context, all *cluster.Autoscalers, now time.Time, giveBack GiveBack) (Reconciled, error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	wished, failed := upkeep(all, tick, giveBack), map[string]failure{}
+	var errs []error
+	jobs := slices.DeleteFunc(k.pending(all, now, wished), func(j *job) bool {
+		f := k.failed[j.key()]
+		waits := now.Before(f.until) && k.backoff.NumRequeues(j.key()) > 1
+		if waits {
+			failed[j.key()], errs = f, append(errs, f.err)
+		}
+		return waits
+	})
+	done, err := work(ctx, k.client, jobs, now, wished)
+	for _, j := range jobs {
+		if j.err != nil {
+			failed[j.key()] = failure{j.err, now.Add(k.backoff.When(j.key()))}
+		}
+	}
+	for key := range k.failed {
+		if _, still := failed[key]; !still {
+			k.backoff.Forget(key)
+		}
+	}
+	k.failed = failed
+	return tally(done), errors.Join(append(errs, err)...)
+}

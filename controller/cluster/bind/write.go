@@ -1,0 +1,185 @@
+package bind
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/dynamic"
+
+	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// request is the next request for an autoscaler.
+type request struct {
+	outcome
+	record record
+	create *unstructured.Unstructured
+	patch  map[string]any
+}
+
+func (q *request) due() bool { return q.deleted || q.create != nil || q.patch != nil }
+
+// rise returns the number of replicas that the request adds to the minimum.
+func (q *request) rise() loan.Value {
+	f := q.record.fields[loan.Floor]
+	return f.value - f.Live
+}
+
+// plan returns the request that brings an autoscaler nearer to a wish. Values and their record always
+// change in one request. The API server makes self-scaling the manager of what it changes, so a second
+// request gives up that claim, unless admission has done so.
+func plan(a *cluster.Autoscaler, w wish, now time.Time) request {
+	r, out := next(read(a), w, now)
+	q := request{outcome: out, record: r}
+	if out.untouched || out.deleted {
+		return q
+	}
+	marks := r.marks()
+	if w.whole != nil && a.Object.GetResourceVersion() == "" {
+		marks[cluster.AnnotationOwned] = "true"
+		q.create = w.whole.DeepCopy()
+		q.create.SetAnnotations(marks)
+		return q
+	}
+	var claims [len(loan.Fields)]loan.Claim
+	unsettled := false
+	for _, name := range loan.Fields {
+		f := r.fields[name]
+		claims[name] = loan.Claim{By: f.By, Lent: f.borrowed() || f.changes()}
+		unsettled = unsettled || !claims[name].Lent && name.Lent(a.Object)
+	}
+	spec := specPatch(a, &r, w.whole)
+	if len(spec) == 0 && maps.Equal(marks, r.stored) && (r.owned || !unsettled && (len(marks) == 0 || !a.Managed())) {
+		return q
+	}
+	annotations := map[string]any{}
+	for name := range r.stored {
+		annotations[name] = nil
+	}
+	for name, value := range marks {
+		annotations[name] = value
+	}
+	// With the version, the API server refuses the request if the autoscaler has changed since it was read.
+	metadata := map[string]any{"resourceVersion": a.Object.GetResourceVersion(), "annotations": annotations}
+	if !r.owned {
+		metadata["managedFields"] = loan.Managers(a.Object, claims, marks)
+	}
+	q.patch = map[string]any{"metadata": metadata, "spec": spec}
+	return q
+}
+
+// specPatch returns the merge patch of the spec.
+func specPatch(a *cluster.Autoscaler, r *record, whole *unstructured.Unstructured) map[string]any {
+	spec := map[string]any{}
+	if whole != nil { // other fields that a user has set stay
+		wanted, _ := whole.Object["spec"].(map[string]any)
+		live, _ := a.Object.Object["spec"].(map[string]any)
+		for name, value := range wanted {
+			if !contains(live[name], value) {
+				spec[name] = value
+			}
+		}
+	}
+	for _, name := range loan.Fields {
+		switch n, set := r.fields[name].value.Number(); {
+		case !r.fields[name].changes():
+		case name == loan.Target:
+			spec[cluster.MetricsField] = a.WithTarget(n)
+		case name == loan.Window && set:
+			spec[cluster.BehaviorField] = cluster.Window(n)
+		case name == loan.Window:
+			spec[cluster.BehaviorField] = a.UsersWindow()
+		case set:
+			spec[a.Field()] = n
+		default:
+			spec[a.Field()] = nil
+		}
+	}
+	return spec
+}
+
+// contains reports whether a merge patch would leave a value as it is.
+func contains(value, patch any) bool {
+	fields, ok := patch.(map[string]any)
+	if !ok {
+		return reflect.DeepEqual(value, patch)
+	}
+	has, _ := value.(map[string]any)
+	for name := range fields {
+		if !contains(has[name], fields[name]) {
+			return false
+		}
+	}
+	return true
+}
+
+// send is the only function that writes to an autoscaler.
+func send(ctx context.Context, objects dynamic.ResourceInterface, o *unstructured.Unstructured, q *request) (*unstructured.Unstructured, error) {
+	switch {
+	case q.create != nil:
+		return objects.Create(ctx, q.create, metav1.CreateOptions{FieldManager: cluster.FieldManager})
+	case q.deleted: // the workload keeps its replicas
+		uid := o.GetUID()
+		return o, objects.Delete(ctx, o.GetName(), metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &uid}})
+	}
+	data, err := json.Marshal(q.patch)
+	if err != nil {
+		return nil, err
+	}
+	return objects.Patch(ctx, o.GetName(), types.MergePatchType, data, metav1.PatchOptions{FieldManager: cluster.FieldManager})
+}
+
+// wisher returns the wish for an autoscaler in its present state.
+type wisher func(*cluster.Autoscaler) wish
+
+func always(w wish) wisher { return func(*cluster.Autoscaler) wish { return w } }
+
+// mostRequests limits the writes of one call of [write].
+const mostRequests = 8
+
+// write sends requests until an autoscaler is as wished, and updates a. It decides again after each
+// answer, and after a conflict. It returns the outcome of the first request that succeeded.
+func write(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, now time.Time, wished wisher) (outcome, error) {
+	objects := client.Dynamic.Resource(a.Resource).Namespace(a.Object.GetNamespace())
+	name := a.String() + " in " + a.Object.GetNamespace()
+	done := outcome{untouched: true}
+	for sent := 0; ; sent++ {
+		w := wished(a)
+		w.installation = client.Installation
+		q := plan(a, w, now)
+		if !q.due() {
+			done.foreign = q.foreign
+			return done, nil
+		}
+		if sent == mostRequests {
+			return done, schemas.Errorf(schemas.CodeConflict, "write %s: somebody else has changed it after each of %d requests", name, sent)
+		}
+		o, err := send(ctx, objects, a.Object, &q)
+		if err == nil && done.untouched {
+			done = q.outcome
+		}
+		if apierrors.IsConflict(err) && !q.deleted {
+			o, err = objects.Get(ctx, a.Object.GetName(), metav1.GetOptions{})
+		}
+		switch {
+		case apierrors.IsNotFound(err) && w.verb != decide: // it was deleted with its record
+			return done, nil
+		case q.deleted:
+			return done, cluster.Error("delete "+name, err)
+		case err != nil:
+			return done, cluster.Error("write "+name, err)
+		}
+		if a.Object = o; w.whole != nil && (!done.untouched || !a.Owned()) { // one request does all, and only to ours
+			return done, nil
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package doctor
+
+import (
+	"context"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/admission"
+)
+
+// floors checks whether floors are written, and whether admission keeps them through a deployment.
+func (e *examination) floors(ctx context.Context) Finding {
+	const check = "Floors"
+	const cost = "each deployment resets minReplicas for a moment, and the HPA may delete the pods that a floor has started (from Kubernetes 1.37 on, it always does)"
+	own := *e.client
+	own.Installation = e.Namespace
+	if paused, _ := own.AllPaused(ctx); paused { // who may not read that still gets the rest
+		return Finding{check, Warning, "all services are paused", "selfscale resume --all"}
+	}
+	policies := schema.GroupResource{Group: admission.Configurations.Group, Resource: "mutatingadmissionpolicies"}
+	for _, resource := range []schema.GroupVersionResource{policies.WithVersion("v1"), policies.WithVersion("v1beta1"), admission.Configurations} {
+		list, err := e.client.Dynamic.Resource(resource).List(ctx, metav1.ListOptions{LabelSelector: partOf + "," + cluster.AnnotationInstallation + "=" + e.Namespace})
+		if apierrors.IsNotFound(err) || err == nil && len(list.Items) == 0 {
+			continue
+		}
+		if err != nil {
+			return unasked(check, err)
+		}
+		name := strings.TrimSuffix(list.GetKind(), "List") + " " + list.Items[0].GetName()
+		webhooks, _ := list.Items[0].Object["webhooks"].([]any)
+		for _, w := range webhooks {
+			webhook, _ := w.(map[string]any)
+			if bundle, _, _ := unstructured.NestedString(webhook, "clientConfig", "caBundle"); bundle == "" {
+				return Finding{check, Warning, name + " has no certificate: " + cost, "see that the controller runs, and read its log"}
+			}
+		}
+		return Finding{check, OK, name + " keeps them through deployments", ""}
+	}
+	return Finding{check, Warning, "no admission keeps them: " + cost, "--set admissionPolicy.keepFloors=webhook, or policy where the cluster serves MutatingAdmissionPolicies"}
+}

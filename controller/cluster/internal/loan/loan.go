@@ -1,0 +1,230 @@
+// Package loan reads the fields that self-scaling borrows from an autoscaler: the floor, the target
+// and the window.
+//
+// One rule holds for all three. An annotation has the value that self-scaling has written, and another
+// one the user's own. As long as the field has the written value, the recorded one is the user's,
+// whoever has sent the field last. Any other value in the field is the user's.
+package loan
+
+import (
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Prefix begins the name of every annotation of self-scaling.
+const Prefix = "self-scaling.github.io/"
+
+// AppliedBy is the annotation with the field managers that have applied the user's own minimum. For
+// the other fields, they follow the user's value.
+const AppliedBy = Prefix + "user-min-replicas-by"
+
+// Marks are all annotations of a record.
+var Marks = []string{
+	Prefix + "component", Prefix + "installation", Prefix + "expires", Prefix + "decided", Prefix + "live-floor", Prefix + "contested", AppliedBy,
+	Floor.Mark(), Floor.OwnMark(), Floor.ResetsMark(),
+	Target.Mark(), Target.OwnMark(), Target.ResetsMark(),
+	Window.Mark(), Window.OwnMark(), Window.ResetsMark(),
+}
+
+// Field is a field that can be borrowed.
+type Field int
+
+// The fields. A ScaledObject has only the first one.
+const (
+	Floor  Field = iota // the minimum number of replicas
+	Target              // the target CPU utilization, in percent
+	Window              // the stabilization window for scaling down, in seconds
+)
+
+// Fields are all fields.
+var Fields = [...]Field{Floor, Target, Window}
+
+// Mark returns the annotation with the written value.
+func (f Field) Mark() string {
+	return [...]string{Prefix + "floor", Prefix + "target", Prefix + "stabilization-window"}[f]
+}
+
+// OwnMark returns the annotation with the user's own value.
+func (f Field) OwnMark() string {
+	return [...]string{Prefix + "user-min-replicas", Prefix + "user-target", Prefix + "user-stabilization-window"}[f]
+}
+
+// ResetsMark returns the annotation with the [Resets] of the field.
+func (f Field) ResetsMark() string {
+	return [...]string{Prefix + "resets", Prefix + "target-resets", Prefix + "stabilization-window-resets"}[f]
+}
+
+// Path returns the part of the spec that a field manager claims for the field.
+func (f Field) Path(o *unstructured.Unstructured) []string {
+	switch {
+	case f == Target:
+		return []string{"spec", "metrics"}
+	case f == Window:
+		return []string{"spec", "behavior", "scaleDown", "stabilizationWindowSeconds"}
+	case o.GetKind() == "ScaledObject":
+		return []string{"spec", "minReplicaCount"}
+	}
+	return []string{"spec", "minReplicas"}
+}
+
+// Value is the value of a field: a number from 0 on, or one of the constants.
+type Value int32
+
+// The values of a field that is absent.
+const (
+	Unset Value = -1
+	None  Value = -2 // a window is absent together with the whole behavior
+)
+
+// Number returns the number, or false if there is none.
+func (v Value) Number() (int32, bool) { return int32(max(v, 0)), v >= 0 }
+
+// Is reports whether two values are the same number, or both absent.
+func (v Value) Is(other Value) bool { return max(v, Unset) == max(other, Unset) }
+
+// String spells the value for an annotation.
+func (v Value) String() string {
+	switch v {
+	case Unset:
+		return "unset"
+	case None:
+		return "none"
+	}
+	return strconv.Itoa(int(v))
+}
+
+// Parse reads the first word of an annotation.
+func Parse(text string) (Value, bool) {
+	switch text, _, _ = strings.Cut(text, " "); text {
+	case "unset":
+		return Unset, true
+	case "none":
+		return None, true
+	}
+	n, err := strconv.ParseUint(text, 10, 31)
+	return Value(n), err == nil
+}
+
+// At returns the number at a path, or [Unset].
+func At(object map[string]any, path ...string) Value {
+	n, ok, _ := unstructured.NestedInt64(object, path...)
+	if !ok || n < 0 || n > schemas.MaxReplicas {
+		return Unset
+	}
+	return Value(n)
+}
+
+// Most returns the largest number of replicas.
+func Most(o *unstructured.Unstructured) Value {
+	field, most := "maxReplicas", Value(1)
+	if o.GetKind() == "ScaledObject" {
+		field, most = "maxReplicaCount", 100
+	}
+	if n := At(o.Object, "spec", field); n >= 0 {
+		return n
+	}
+	return most
+}
+
+// CPUMetric returns the place of the metric with the target CPU utilization, and that target. The place
+// is -1 if there is no such metric, or more than one.
+func CPUMetric(o *unstructured.Unstructured) (int, Value) {
+	field, _, _ := unstructured.NestedFieldNoCopy(o.Object, Target.Path(o)...)
+	metrics, _ := field.([]any)
+	place, target := -1, Unset
+	for i, metric := range metrics {
+		m, _ := metric.(map[string]any)
+		name, _, _ := unstructured.NestedString(m, "resource", "name")
+		kind, _, _ := unstructured.NestedString(m, "resource", "target", "type")
+		if m["type"] != "Resource" || name != "cpu" || kind != "Utilization" {
+			continue
+		}
+		if place >= 0 {
+			return -1, Unset
+		}
+		place, target = i, At(m, "resource", "target", "averageUtilization")
+	}
+	return place, target
+}
+
+// Live returns the value in the field.
+func (f Field) Live(o *unstructured.Unstructured) Value {
+	if f == Target {
+		_, target := CPUMetric(o)
+		return target
+	}
+	if _, ok, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "behavior"); f == Window && !ok {
+		return None
+	}
+	return At(o.Object, f.Path(o)...)
+}
+
+// State is the state of a field.
+type State struct {
+	Live Value // in the field
+	Own  Value // the user's
+	// Asked is the value that self-scaling has written in place of the user's, or 0. Reset means that
+	// somebody has changed the field since the last write.
+	Asked Value
+	Reset bool
+	// By are the field managers that have sent Own with a server-side apply.
+	By []string
+}
+
+// Borrowed reports whether the field has another value than the user's.
+func (s State) Borrowed() bool { return !s.Live.Is(s.Own) }
+
+// Read returns the state of the field.
+func (f Field) Read(o *unstructured.Unstructured) State {
+	marks, live, claims := o.GetAnnotations(), f.Live(o), f.claims(o)
+	s := State{Live: live, Own: live, By: claims.applied}
+	written, marked := Parse(marks[f.Mark()])
+	if !marked {
+		return s
+	}
+	text, recorded := marks[f.OwnMark()]
+	own, readable := Parse(text)
+	if !readable || written != own {
+		s.Asked = max(written, 0)
+	}
+	if s.Reset = !written.Is(live); s.Reset || live < 0 {
+		return s
+	}
+	_, names, _ := strings.Cut(text, " ")
+	if f == Floor {
+		names = marks[AppliedBy]
+	}
+	by, dropped := claims.appliers(strings.Fields(names))
+	switch {
+	// In records of format 2, an apply without the field removes the annotation.
+	case f == Floor && (dropped || !recorded && !claims.managed):
+		s.Own = Unset
+	case f == Window && dropped:
+		s.Own = None
+	case !readable, f == Floor && own > Most(o), f == Target && own <= 0, f == Window && own > longestWindow:
+		// Somebody has edited the record, and the API server would refuse its value.
+	default:
+		s.Own, s.By = own, by
+	}
+	return s
+}
+
+// longestWindow is the limit of Kubernetes.
+const longestWindow = 3600
+
+// Spell sets the annotations with the written and the user's own value.
+func (f Field) Spell(marks map[string]string, written, own Value, by []string) {
+	marks[f.Mark()], marks[f.OwnMark()] = written.String(), own.String()
+	switch names := strings.Join(by, " "); {
+	case f == Floor && names == "":
+		delete(marks, AppliedBy)
+	case f == Floor:
+		marks[AppliedBy] = names
+	case names != "":
+		marks[f.OwnMark()] += " " + names
+	}
+}

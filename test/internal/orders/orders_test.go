@@ -1,0 +1,43 @@
+package orders_test
+
+import (
+	"flag"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/self-scaling/self-scaling/controller/cluster/admission"
+	"github.com/self-scaling/self-scaling/controller/cluster/clustertest"
+	"github.com/self-scaling/self-scaling/test/internal/orders"
+)
+
+var count = flag.Uint64("orders", 400, "number of orders")
+
+// Half of the orders have admission.
+func TestAReleaseLeavesTheLastManifest(t *testing.T) {
+	const batch = 100
+	for first := uint64(0); first < *count; first += batch {
+		t.Run(fmt.Sprint(first), func(t *testing.T) {
+			server, admitted := clustertest.New(t, clustertest.Kinds()...), first/batch%2 == 1
+			if admitted {
+				server.Admit = func(old, o *unstructured.Unstructured, manager string) { admission.Keep(old, o, manager, time.Now()) }
+			}
+			config := server.Config()
+			config.Transport = orders.Transport(func(q *http.Request) (*http.Response, error) {
+				if q.Body == nil {
+					q.Body = http.NoBody
+				}
+				answer := httptest.NewRecorder()
+				server.ServeHTTP(answer, q)
+				return answer.Result(), nil
+			})
+			for seed := first; seed < min(first+batch, *count); seed++ {
+				orders.Play(t, config, "default", admitted, seed)
+			}
+		})
+	}
+}
