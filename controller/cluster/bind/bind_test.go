@@ -706,7 +706,7 @@ func TestReleaseRestoresEveryHistory(t *testing.T) {
 			case "user":
 				// A change to exactly the number of the floor cannot be detected.
 				live, number := f.number(resource, name, field), rapid.Int64Range(1, 8).Draw(r, "number")
-				if number == live {
+				if number == live || fmt.Sprint(number) == f.server.Get(resource, "default", name).GetAnnotations()[cluster.AnnotationFloor] {
 					continue
 				}
 				changed := fmt.Sprintf("%s: %d", field, number)

@@ -3,6 +3,7 @@ package bind
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -146,6 +147,11 @@ func (r record) decide(w wish, now time.Time) (_ record, out outcome) {
 	if w.whole != nil {
 		f := &r.fields[loan.Floor]
 		r.owned, f.Own, f.value = true, loan.Value(min(d.Policy.MinReplicas, d.MaxReplicas)), loan.Floor.Live(w.whole)
+		target := loan.Target.Live(w.whole)
+		r.fields[loan.Target] = field{State: loan.State{Live: target, Own: target}, value: target}
+		if r.target > 0 { // it goes back to that of the policy
+			r.fields[loan.Target].Own = min(target, loan.Value(math.Round(100*d.Policy.CPUUtilization)))
+		}
 	} else {
 		r.floor = r.above(r.least())
 		r, out = r.hold(now)

@@ -48,7 +48,7 @@ func (w *Writer) bindOwned(ctx context.Context, c *cluster.Component, k *framewo
 	candidate.Target, candidate.Requests = c.Target, c.Requests
 	present := floorOf(d, c.Owner.Ours.LiveFloor(), k.Now)
 	now := *d
-	now.MinReplicas = present.replicas()
+	now.MinReplicas, now.Policy.TunedTarget = present.replicas(), float64(present.target)/100
 	hpa, err := manifest.HPA(&candidate, &now)
 	if schemas.CodeOf(err) == schemas.CodeInvalidData {
 		if err := w.releaseAll(ctx, c); err != nil {

@@ -171,7 +171,16 @@ func TestAnInstallationTouchesOnlyItsOwnRecords(t *testing.T) {
 
 func TestAPauseKeepsAnAutoscalerOfOurs(t *testing.T) {
 	f := start(t, workload("Deployment", both))
+	target := func(want int32) {
+		t.Helper()
+		if got, _ := f.autoscalers().All()[0].LiveTarget(); got != want {
+			t.Errorf("the target is %d, want %d", got, want)
+		}
+	}
+	f.target = .8
 	f.mustBind(5, now)
+	target(80)
+	defer target(70)
 	for _, want := range []int{1, 0} {
 		back, err := bind.Sweep(t.Context(), f.client, now, all(cluster.Paused))
 		if got := f.number("horizontalpodautoscalers", "shop-web", "minReplicas"); err != nil || len(back) != want || got != 1 {
