@@ -1,6 +1,7 @@
 package savings
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -26,6 +27,9 @@ type Way struct {
 	Quantile float64
 	// Price is that of a bad minute, if the quantile is chosen each day.
 	Price tuning.Price
+	// Policy, unless it is nil, adds to the floors of forecasts: what it announces, the capacity that
+	// it states, its tuning, and whether there are live floors.
+	Policy *schemas.Policy
 }
 
 // Floors is a source of floors.
@@ -66,27 +70,16 @@ func Try(w *Workload, from, to time.Time, ways []Way) ([]replay.Totals, error) {
 		var err error
 		switch way.Floors {
 		case Forecast:
-			key := Way{MinReplicas: changed.MinReplicas, MaxReplicas: changed.MaxReplicas, Stabilization: way.Stabilization, LeadTime: changed.StartUp}
+			key := Way{MinReplicas: changed.MinReplicas, MaxReplicas: changed.MaxReplicas, Stabilization: way.Stabilization, LeadTime: changed.StartUp, Policy: way.Policy}
 			if way.Quantile == 0 {
 				key.Target = way.Target // the choice depends on it
 			}
 			review := reviews[key]
 			if review == nil {
-				review = pastOf(changed, to).Review(from)
+				review = way.past(changed, to).Review(from)
 				reviews[key] = review
 			}
-			if way.Quantile > 0 {
-				err = review.Minutes(&schemas.Outcome{Quantile: way.Quantile, Target: changed.Utilization[schemas.CPU]}, count)
-				break
-			}
-			var days []tuning.Day
-			if days, err = review.Walk(way.Price); err == nil {
-				for _, d := range days {
-					if counted[d.Start] {
-						out[i].Add(d.Floor)
-					}
-				}
-			}
+			out[i], err = way.walk(changed, review, counted)
 		default:
 			start := from.Add(-day) // the autoscaler is in its stride when the first day begins
 			_, err = replay.Run(replay.Config{}, &changed.Workload, start, way.floors(changed, start, to), count)
@@ -96,6 +89,46 @@ func Try(w *Workload, from, to time.Time, ways []Way) ([]replay.Totals, error) {
 		}
 	}
 	return out, nil
+}
+
+// past returns what is known of a workload, under the policy of the way.
+func (way *Way) past(w *Workload, to time.Time) *tuning.Past {
+	past := pastOf(w, to)
+	if p := way.Policy; p != nil {
+		past.MaxTarget, past.Live = p.MaxTarget, past.Live && p.Hold == 0 && p.MaxStep == 0
+	}
+	return past
+}
+
+// walk adds up the days that count, each with its own choice or with the quantile of the way.
+func (way *Way) walk(w *Workload, review *tuning.Review, counted map[time.Time]bool) (sum replay.Totals, err error) {
+	policy := cmp.Or(way.Policy, &schemas.Policy{})
+	add := func(o *schemas.Outcome, only time.Time) error {
+		return review.Announced(o, policy.Announced, func(m *replay.Minute) {
+			if at := m.Start.Truncate(day); counted[at] && (only.IsZero() || at.Equal(only)) {
+				sum.Count(m)
+			}
+		})
+	}
+	if way.Quantile > 0 {
+		err = add(&schemas.Outcome{Quantile: way.Quantile, Target: w.Utilization[schemas.CPU]}, time.Time{})
+		return sum, err
+	}
+	days, err := review.Walk(way.Price)
+	for i := 0; i < len(days) && err == nil; i++ {
+		d := &days[i]
+		chosen, best := settings(w, d)
+		totals := d.Floor
+		if policy.Tuning == schemas.TuningApply && w.Live {
+			chosen, totals = best, d.Best
+		}
+		if len(policy.Announced) > 0 {
+			err = add(chosen, d.Start)
+		} else if counted[d.Start] {
+			sum.Add(totals)
+		}
+	}
+	return sum, err
 }
 
 // apply returns the workload with the settings of a way.
@@ -108,6 +141,11 @@ func (way *Way) apply(w *Workload) *Workload {
 	if way.MaxReplicas > 0 {
 		out.MaxReplicas = way.MaxReplicas
 		out.MinReplicas = min(out.MinReplicas, out.MaxReplicas)
+	}
+	if way.Policy != nil && way.Policy.StatesCapacity() {
+		p := *way.Policy
+		p.LimitCPU(w.CPULimit, w.Requests[schemas.CPU])
+		out.Capacity = map[schemas.Resource]schemas.Capacity{schemas.CPU: p.Capacity(schemas.CPU), schemas.Memory: p.Capacity(schemas.Memory)}
 	}
 	if way.LeadTime > 0 {
 		out.StartUp = way.LeadTime

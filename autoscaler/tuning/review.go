@@ -84,6 +84,15 @@ func (r *Review) of(s setting) ([]replay.Totals, error) {
 
 // run replays the review with a setting, from the week before the first day on.
 func (r *Review) run(s setting, each func(*replay.Minute)) error {
+	floors, err := r.floorsOf(s)
+	if err != nil {
+		return err
+	}
+	return r.under(s, floors, each)
+}
+
+// under replays the review with the autoscaler of a setting, and with floors.
+func (r *Review) under(s setting, floors []int32, each func(*replay.Minute)) error {
 	w := r.past.Workload
 	if s.target > 0 {
 		w.Utilization = maps.Clone(w.Utilization)
@@ -92,11 +101,7 @@ func (r *Review) run(s setting, each func(*replay.Minute)) error {
 	if s.stabilization > 0 {
 		w.StabilizeDown(s.stabilization)
 	}
-	floors, err := r.floorsOf(s)
-	if err != nil {
-		return err
-	}
-	_, err = replay.Run(replay.Config{}, &w, r.start, floors, each)
+	_, err := replay.Run(replay.Config{}, &w, r.start, floors, each)
 	return err
 }
 
@@ -139,11 +144,15 @@ func (r *Review) outcome(s setting, end time.Time) (schemas.Outcome, error) {
 // floorsAt returns the floor of each minute: the highest demand, at a level of the peaks, until
 // the controller changes the floor again, and until a pod that starts then is Ready.
 func (r *Review) floorsAt(level float64) []int32 {
-	if out := r.made.floors[level]; out != nil {
-		return out
+	if r.made.floors[level] == nil {
+		r.made.floors[level] = r.multiples(level, 1)
 	}
+	return r.made.floors[level]
+}
+
+// multiples is [Review.floorsAt] for a multiple of the demand.
+func (r *Review) multiples(level, times float64) []int32 {
 	out := make([]int32, r.days*minutesADay)
-	r.made.floors[level] = out
 	if level == 0 {
 		return out
 	}
@@ -170,7 +179,7 @@ func (r *Review) floorsAt(level float64) []int32 {
 			floor = 0
 			for resource, f := range newest {
 				if peak, _, _, ok := f.PeakWithin(level, now, now.Add(replicas.Covered(p.lead()))); ok && perPod[resource] > 0 {
-					floor = max(floor, replicas.Ceil(peak, perPod[resource]))
+					floor = max(floor, replicas.Ceil(times*peak, perPod[resource]))
 				}
 			}
 		}
@@ -195,6 +204,7 @@ func (r *Review) forecast() []*schemas.Forecast {
 			served = &means
 		}
 		period := schemas.StepsPerDay(s.Step)
+		course := hedge.NewCourse(served, period)
 		var record []schemas.BandRecord
 		for at := r.start; at.Before(p.End); at = at.Add(p.each()) {
 			steps := int(at.Sub(served.Start) / served.Step)
@@ -203,9 +213,9 @@ func (r *Review) forecast() []*schemas.Forecast {
 			}
 			past := served.Slice(0, steps)
 			if record == nil || at.Sub(r.start)%(recordEvery*p.each()) == 0 {
-				record = hedge.Record(&past, period, network.PeakHorizon, p.Weights)
+				record = course.Record(past.Len(), network.PeakHorizon, p.Weights)
 			}
-			f, ok := forecast(&past, period, record, p.Weights)
+			f, ok := forecast(course, &past, period, record, p.Weights)
 			if !ok {
 				continue
 			}
@@ -228,8 +238,8 @@ const recordEvery = 96
 
 // forecast returns the forecast of the mixture or, like the default profile, that of the next
 // simpler forecaster that has one.
-func forecast(past *schemas.Series, period int, record []schemas.BandRecord, w *network.Weights) (*schemas.Forecast, bool) {
-	if a, ok := hedge.Analyse(past, period, network.PeakHorizon); ok {
+func forecast(course *hedge.Course, past *schemas.Series, period int, record []schemas.BandRecord, w *network.Weights) (*schemas.Forecast, bool) {
+	if a, ok := course.Analyse(past.Len(), network.PeakHorizon); ok {
 		byNetwork, _ := a.Network(w)
 		if f, ok := a.Mix(byNetwork, record, nil); ok {
 			return f, true

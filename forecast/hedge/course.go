@@ -2,6 +2,7 @@ package hedge
 
 import (
 	"github.com/self-scaling/self-scaling/forecast/bank"
+	"github.com/self-scaling/self-scaling/forecast/network"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -25,4 +26,16 @@ func NewCourse(s *schemas.Series, period int) *Course {
 func (c *Course) Analyse(at, steps int) (*Analysis, bool) {
 	past := c.series.Slice(0, at)
 	return analyse(&past, c.period, steps, c.history)
+}
+
+// Record is [Record] of the series before an index.
+func (c *Course) Record(at, horizon int, weights *network.Weights) []schemas.BandRecord {
+	past := c.series.Slice(0, at)
+	if measured := past.Measured(); measured.Len() < past.Len() { // the history begins later
+		return Record(&past, c.period, horizon, weights)
+	}
+	t := allTools.Get().(*tools)
+	defer allTools.Put(t)
+	c.history.Forget(at - 2*(Days+1)*c.period)
+	return Begin(t.forecaster, c.history, &past, c.period, past.Len(), horizon, weights, schemas.DefaultLevels())
 }

@@ -201,9 +201,11 @@ func (p *Pass) finish(x []float32) []float32 {
 func multiply(x, matrix, out []float32) {
 	n := len(out)
 	for ; len(x) >= 8; x, matrix = x[8:], matrix[8*n:] {
+		a, b, c, d, e, f, g, h := x[0], x[1], x[2], x[3], x[4], x[5], x[6], x[7]
+		m0, m1, m2, m3 := matrix[:n], matrix[n:][:n], matrix[2*n:][:n], matrix[3*n:][:n]
+		m4, m5, m6, m7 := matrix[4*n:][:n], matrix[5*n:][:n], matrix[6*n:][:n], matrix[7*n:][:n]
 		for j := range out {
-			m := matrix[j:]
-			out[j] += ((x[0]*m[0] + x[1]*m[n]) + (x[2]*m[2*n] + x[3]*m[3*n])) + ((x[4]*m[4*n] + x[5]*m[5*n]) + (x[6]*m[6*n] + x[7]*m[7*n]))
+			out[j] += ((a*m0[j] + b*m1[j]) + (c*m2[j] + d*m3[j])) + ((e*m4[j] + f*m5[j]) + (g*m6[j] + h*m7[j]))
 		}
 	}
 	for i, v := range x {

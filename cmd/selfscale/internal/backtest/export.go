@@ -59,7 +59,7 @@ func export(ctx context.Context, dir string, named []history.Series, windows []b
 				*schemas.Series
 			}{{"history", &past}, {"actual", &actual}} {
 				for k, v := range p.Mean {
-					row(strconv.Itoa(i+1), s.Name, p.name, p.Time(k).Format(time.RFC3339), number(v))
+					row(strconv.Itoa(i+1), output.Cell(s.Name), p.name, p.Time(k).Format(time.RFC3339), number(v))
 				}
 			}
 		}

@@ -61,6 +61,9 @@ func Replay(ctx context.Context, o cli.ReplayOptions, c cli.Console) error {
 	}
 	ways := waysOf(&o)
 	f := &Frontier{Source: in.Source, From: from, To: in.To, Notes: in.Notes, Ways: make([]Way, len(ways))}
+	for i := range o.Policies {
+		f.Notes = append(f.Notes, caveats(&o.Policies[i], in, from)...)
+	}
 	results := make([][]replay.Totals, len(in.Workloads))
 	stage := c.Progress.Stage("replaying", len(in.Workloads))
 	defer stage.Done()
@@ -183,7 +186,7 @@ func wayOf(p *cli.TriedPolicy, w *workload) (savings.Way, error) {
 	}
 	out := savings.Way{
 		MinReplicas: policy.MinReplicas, MaxReplicas: policy.MaxReplicas, Target: policy.CPUUtilization, LeadTime: policy.LeadTime,
-		Floors: savings.Forecast, Price: tuning.PriceOf(policy.Protection),
+		Floors: savings.Forecast, Price: tuning.PriceOf(policy.Protection), Policy: &policy,
 	}
 	if policy.QuantileFrom == schemas.FromPolicy {
 		out.Quantile = policy.Quantile
@@ -201,7 +204,7 @@ func (f *Frontier) write(w io.Writer, form string) error {
 	if form == cli.CSVOutput {
 		lines := [][]string{{"way", "bad_minutes", "replica_hours"}}
 		for _, x := range f.Ways {
-			lines = append(lines, []string{x.Name, strconv.Itoa(x.BadMinutes), strconv.FormatFloat(x.ReplicaHours, 'f', 1, 64)})
+			lines = append(lines, []string{output.Cell(x.Name), strconv.Itoa(x.BadMinutes), strconv.FormatFloat(x.ReplicaHours, 'f', 1, 64)})
 		}
 		return csv.NewWriter(w).WriteAll(lines)
 	}

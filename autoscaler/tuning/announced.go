@@ -1,0 +1,37 @@
+package tuning
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Announced is [Review.Minutes] with announced floors as well. They play no part in a choice.
+func (r *Review) Announced(o *schemas.Outcome, announced schemas.Announcements, each func(*replay.Minute)) error {
+	s := settingOf(o)
+	floors, err := r.floorsOf(s)
+	if err != nil {
+		return err
+	}
+	floors = slices.Clone(floors)
+	for _, a := range announced {
+		wanted := slices.Repeat([]int32{a.MinReplicas}, len(floors))
+		if a.Times > 0 {
+			wanted = r.multiples(cmp.Or(s.quantile, schemas.DefaultPolicy().Quantile), float64(a.Times))
+		}
+		const move = int(replicas.MoveEvery / time.Minute)
+		for m := int(delay / time.Minute); m < len(floors); m += move {
+			now := r.start.Add(time.Duration(m) * time.Minute)
+			if next, ok := a.Next(now); ok && next.Start.Before(now.Add(replicas.Covered(r.past.lead()))) {
+				for i := m; i < min(m+move, len(floors)); i++ {
+					floors[i] = max(floors[i], wanted[i])
+				}
+			}
+		}
+	}
+	return r.under(s, floors, each)
+}

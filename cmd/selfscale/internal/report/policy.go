@@ -1,0 +1,64 @@
+package report
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// replayedSettings are those of a policy that a replay follows. All others, also future ones, are
+// named as left out.
+var replayedSettings = []string{"mode", "minReplicas", "maxReplicas", "cpuUtilization", "peakUtilization", "quantile", "protection", "tuning", "maxTarget", "leadTime", "announced"}
+
+// caveats returns notes on what the replay of a policy leaves out, from the first judged day on.
+func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
+	note := func(format string, args ...any) {
+		if text := p.Name + ": " + fmt.Sprintf(format, args...) + "."; !slices.Contains(notes, text) {
+			notes = append(notes, text)
+		}
+	}
+	all := []schemas.Settings{p.Spec.Settings}
+	for _, c := range p.Spec.Components {
+		if slices.ContainsFunc(in.Workloads, func(w *workload) bool { return w.ID.Component == c.Name }) {
+			all = append(all, c.Settings)
+		} else {
+			note("component %q is left out, because no workload has that name", c.Name)
+		}
+	}
+	var left []string
+	quantile, tunes := false, false
+	for _, s := range all {
+		for i, setting := range schemas.AllSettings() {
+			if !reflect.ValueOf(s).Field(i).IsZero() && !slices.Contains(replayedSettings, setting.Name) && !slices.Contains(left, setting.Name) {
+				left = append(left, setting.Name)
+			}
+		}
+		for _, a := range s.Announced {
+			if next, ok := a.Next(from); !ok || !next.Start.Before(in.To) {
+				note("%q is announced for none of the replayed days", a.Name)
+			}
+		}
+		if s.Mode != nil && *s.Mode == schemas.Shadow {
+			note("mode Shadow is replayed as Auto")
+		}
+		if s.PeakUtilization != nil {
+			note("its bad minutes are those above its own peakUtilization")
+		}
+		quantile, tunes = quantile || s.Quantile != nil, tunes || s.Tuning != nil && *s.Tuning == schemas.TuningApply
+	}
+	if quantile && tunes {
+		left = append(left, "tuning where there is a quantile")
+	}
+	if left != nil {
+		note("the replay leaves out %s", strings.Join(left, ", "))
+	}
+	if slices.ContainsFunc(in.Workloads, func(w *workload) bool { return w.ID.Service != p.Spec.Service }) {
+		note("it is tried on all workloads, not only on those of service %q", p.Spec.Service)
+	}
+	return notes
+}
