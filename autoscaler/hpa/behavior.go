@@ -63,6 +63,8 @@ type State struct {
 	highest, lowest window // of the recommendations
 	ups, downs      []event
 	limited         bool // a policy of the behavior alone has kept the number as it is
+	// least means that the number is minReplicas. Recommendations that expire cannot lower it.
+	least bool
 }
 
 type event struct {
@@ -91,6 +93,7 @@ func (s *State) Limit(cfg *Config, now time.Duration, spec *Spec, current, recom
 		s.highest.add(current, now, 1)
 		s.lowest.add(current, now, -1)
 	}
+	s.least = current == spec.MinReplicas
 	var desired int32
 	switch {
 	case current == 0 && spec.MinReplicas != 0:
@@ -160,15 +163,16 @@ func (s *State) normalizeWithBehavior(now time.Duration, spec *Spec, current, de
 	s.lowest.add(desired, now, -1)
 	s.highest.add(desired, now, 1)
 	stable := min(max(current, min(desired, lowest)), max(desired, highest))
+	stable = min(max(stable, spec.MinReplicas), spec.MaxReplicas)
 	s.limited = stable != current
 
 	switch {
 	case stable > current:
 		limit := max(current, s.upLimit(now, &b.ScaleUp, current))
-		return min(stable, spec.MaxReplicas, limit)
+		return min(stable, limit)
 	case stable < current:
 		limit := min(current, s.downLimit(now, &b.ScaleDown, current))
-		return max(stable, spec.MinReplicas, limit)
+		return max(stable, limit)
 	}
 	return stable
 }
@@ -181,12 +185,12 @@ func (s *State) Repeat(cfg *Config, spec *Spec, recommended int32, until time.Du
 		return true
 	}
 	if spec.Behavior == nil {
-		if !s.highest.holds(recommended, until-cfg.DownscaleStabilization-1) {
+		if !s.least && !s.highest.holds(recommended, until-cfg.DownscaleStabilization-1) {
 			return false
 		}
 	} else {
 		b := spec.Behavior
-		if s.limited || !s.lowest.holds(recommended, until-b.ScaleUp.Stabilization) || !s.highest.holds(recommended, until-b.ScaleDown.Stabilization) {
+		if s.limited || !s.lowest.holds(recommended, until-b.ScaleUp.Stabilization) || !s.least && !s.highest.holds(recommended, until-b.ScaleDown.Stabilization) {
 			return false
 		}
 		s.lowest.add(recommended, until, -1)

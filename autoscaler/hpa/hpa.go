@@ -205,6 +205,16 @@ func desired(cfg *Config, within band, now time.Duration, target Target, current
 	return replicas, utilization, nil
 }
 
+// Even is [Most] for an autoscaler with one target whose pods all count, and have the same usage and
+// the same request above 0.
+func Even(cfg *Config, spec *Spec, pods int32, usage, request int64) int32 {
+	ratio := float64(int32(usage*100/request)) / float64(spec.Targets[0].Utilization)
+	if cfg.band(spec.Behavior).tolerates(ratio) {
+		return pods
+	}
+	return max(0, int32(math.Ceil(ratio*float64(pods))))
+}
+
 // sum adds up the pods of one kind.
 type sum struct {
 	pods           int

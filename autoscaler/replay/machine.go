@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -21,6 +20,7 @@ type Machine struct {
 	start   time.Time
 	now     time.Duration // since a day before the start
 	signals []signal
+	only    *signal // of an autoscaler with one target
 	minute  Minute
 	totals  Totals
 
@@ -31,16 +31,18 @@ type Machine struct {
 	readyAt  []time.Duration
 	replicas int32
 	ready    int32
-	// past remembers how many pods were Ready at the last syncs: the usage that is seen now
-	// was spread over the oldest of these. Next is the place of the oldest.
-	past []int32
-	next int
-	same int // for how many syncs the number has been the same
+	// spread is the number of pods that were Ready when the usage was measured that is seen now.
+	// Later has its next values, and noted is the last of all these.
+	spread, noted int32
+	later         []readiness
+	lag           time.Duration // the metrics delay, in whole syncs
+	// due is the next time at which the pods may look different to the autoscaler, and stale the
+	// next at which its recommendation may.
+	due, stale time.Duration
 
 	// readings holds those of each target. They are computed again only if something has
 	// changed that they depend on.
 	readings    [][]hpa.Reading
-	known       inputs
 	recommended int32
 }
 
@@ -55,12 +57,10 @@ type signal struct {
 	exact      int64   // the request as the autoscaler computes with it
 }
 
-// inputs is what a recommendation depends on while all pods are old.
-type inputs struct {
-	valid    bool
-	minute   int // that is seen
-	spread   int32
-	replicas int32
+// readiness is a number of Ready pods, and the time from which the autoscaler sees their usage.
+type readiness struct {
+	pods int32
+	from time.Duration
 }
 
 // New returns a replay that begins at a whole minute, with all pods Ready.
@@ -92,7 +92,9 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 				first = max(first, replicas.Ceil(v, each))
 			}
 		}
-		m.signals = append(m.signals, s)
+		if s.target || s.values != nil {
+			m.signals = append(m.signals, s)
+		}
 	}
 	if n := w.Serving.At(start); n > 0 && w.MemoryBlocks() { // the pods of the last peak are still there
 		first = max(first, int32(n))
@@ -100,14 +102,15 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 	if m.replicas = min(first, w.MaxReplicas); w.Replicas > 0 {
 		m.replicas = w.Replicas
 	}
+	if i := slices.IndexFunc(m.signals, func(s signal) bool { return s.target && s.exact > 0 }); i >= 0 && len(m.spec.Targets) == 1 {
+		m.only = &m.signals[i]
+	}
 	m.ready = m.replicas
 	m.readings = make([][]hpa.Reading, len(m.spec.Targets))
 	m.pods = []hpa.Pod{{Ready: hpa.Ready, Started: 1, Transition: 1, Alike: m.replicas - 1}}
 	m.readyAt = []time.Duration{1}
-	m.past = make([]int32, int((c.MetricsDelay+c.HPA.SyncPeriod-1)/c.HPA.SyncPeriod)+1)
-	for i := range m.past {
-		m.past[i] = m.replicas
-	}
+	m.spread, m.noted = m.replicas, m.replicas
+	m.lag = (c.MetricsDelay + c.HPA.SyncPeriod - 1).Truncate(c.HPA.SyncPeriod)
 	return m, nil
 }
 
@@ -136,7 +139,9 @@ func (s *signal) first() float64 {
 }
 
 // Now returns the beginning of the next minute.
-func (m *Machine) Now() time.Time { return m.start.Add(m.now - day) }
+func (m *Machine) Now() time.Time {
+	return time.Unix(m.start.Unix()+int64((m.now-day)/time.Second), 0).UTC()
+}
 
 // Replicas returns the number of pods, Ready or not.
 func (m *Machine) Replicas() int32 { return m.replicas }
@@ -164,24 +169,32 @@ func (m *Machine) Next() *Minute {
 	period := m.config.HPA.SyncPeriod
 	m.minute = Minute{Start: m.Now(), CPU: math.NaN(), Memory: math.NaN()}
 	podTime := time.Duration(0)
-	for passed := time.Duration(0); passed < time.Minute; passed += period {
-		m.settle()
-		if passed == 0 {
+	for begin, end := m.now, m.now+time.Minute; m.now < end; {
+		if m.now >= m.due {
+			m.settle()
+		}
+		if m.now == begin {
 			m.judge()
 		}
-		m.recommend()
+		// Outside of its bounds, an autoscaler needs no recommendation.
+		if m.now >= m.stale && m.replicas >= m.spec.MinReplicas {
+			m.recommend()
+		}
+		next := m.now + period
 		if n := m.state.Limit(&m.config.HPA, m.now, &m.spec, m.replicas, m.recommended); n != m.replicas {
 			m.scale(n)
 			m.minute.Changes++
+		} else if quiet := min(m.due, m.stale, end); quiet > next { // nothing that the autoscaler sees changes until then
+			last := end - period
+			for last >= quiet {
+				last -= period
+			}
+			if m.state.Repeat(&m.config.HPA, &m.spec, m.recommended, last) {
+				next = last + period
+			}
 		}
-		podTime += time.Duration(m.replicas) * period
-		m.now += period
-		if rest := time.Minute - period; passed == 0 && m.minute.Changes == 0 && m.calm() &&
-			m.state.Repeat(&m.config.HPA, &m.spec, m.recommended, m.now+rest-period) {
-			podTime += time.Duration(m.replicas) * rest
-			m.now += rest
-			break
-		}
+		podTime += time.Duration(m.replicas) * (next - m.now)
+		m.now = next
 	}
 	if m.minute.Replicas = float64(m.replicas); m.minute.Changes > 0 {
 		m.minute.Replicas = podTime.Minutes()
@@ -189,11 +202,6 @@ func (m *Machine) Next() *Minute {
 	m.minute.MinReplicas = m.spec.MinReplicas
 	m.totals.Count(&m.minute)
 	return &m.minute
-}
-
-// calm reports whether nothing that the autoscaler sees can change within this minute.
-func (m *Machine) calm() bool {
-	return len(m.pods) == 1 && m.same >= len(m.past) && m.config.MetricsDelay%time.Minute == 0
 }
 
 // settle lets pods become Ready whose time has come. Old pods join the first group.
@@ -220,12 +228,24 @@ func (m *Machine) settle() {
 			m.readyAt = append(m.readyAt[:1], m.readyAt[old:]...)
 		}
 	}
-	if m.same++; m.past[cmp.Or(m.next, len(m.past))-1] != m.ready {
-		m.same = 1
+	if m.ready != m.noted {
+		m.noted, m.later = m.ready, append(m.later, readiness{m.ready, m.now + m.lag})
 	}
-	m.past[m.next] = m.ready
-	if m.next++; m.next == len(m.past) {
-		m.next = 0
+	if len(m.later) > 0 && m.later[0].from <= m.now {
+		m.spread = m.later[0].pods
+		m.later = append(m.later[:0], m.later[1:]...)
+	}
+	if m.due, m.stale = math.MaxInt64, 0; len(m.later) > 0 {
+		m.due = m.later[0].from
+	}
+	c := &m.config
+	for i := 1; i < len(m.pods); i++ {
+		started, ready := m.pods[i].Started, m.readyAt[i]
+		for _, at := range [...]time.Duration{ready, started + c.MetricsDelay, ready + c.MetricsDelay, ready + c.MetricsDelay + c.MetricsWindow, started + c.HPA.CPUInitializationPeriod} {
+			if at > m.now {
+				m.due = min(m.due, at)
+			}
+		}
 	}
 }
 
@@ -253,7 +273,9 @@ func (m *Machine) judge() {
 		if s.target && need > hot*float64(m.ready) {
 			out.Hot = true
 		}
-		out.Deficit = max(out.Deficit, need-float64(m.ready))
+		if missing := need - float64(m.ready); missing > out.Deficit {
+			out.Deficit = missing
+		}
 	}
 	if out.Unservable {
 		out.Deficit = 0
@@ -264,21 +286,23 @@ func (m *Machine) judge() {
 // recommend computes what the metrics ask for.
 func (m *Machine) recommend() {
 	seen := m.now - m.config.MetricsDelay
-	in := inputs{len(m.pods) == 1, m.index(seen), m.past[m.next], m.replicas}
-	if in.valid && in == m.known {
-		return
+	m.stale = m.now + time.Minute - seen%time.Minute
+	if s := m.only; s != nil && len(m.pods) == 1 && m.spread > 0 { // as in most minutes
+		if demand := s.at(m.index(seen)); demand >= 0 {
+			m.recommended = hpa.Even(&m.config.HPA, &m.spec, m.replicas, s.share(demand, m.spread), s.exact)
+			return
+		}
 	}
-	m.known = in
 	target := 0
 	for i := range m.signals {
 		s := &m.signals[i]
 		if !s.target {
 			continue
 		}
-		demand := s.at(in.minute)
+		demand := s.at(m.index(seen))
 		share := int64(0)
-		if in.spread > 0 && demand >= 0 {
-			share = thousandths(min(s.own+demand/float64(in.spread), s.limit))
+		if m.spread > 0 && demand >= 0 {
+			share = s.share(demand, m.spread)
 		}
 		readings := slices.Grow(m.readings[target][:0], len(m.pods))[:len(m.pods)]
 		for j := range m.pods {
@@ -298,6 +322,15 @@ func (m *Machine) recommend() {
 	}
 	// An error means that metrics are missing; then the recommendation says what to do.
 	m.recommended, _ = hpa.Most(&m.config.HPA, m.now, &m.spec, m.replicas, m.pods, m.readings)
+}
+
+// share returns what one of some pods uses, in thousandths.
+func (s *signal) share(demand float64, pods int32) int64 {
+	v := s.own + demand/float64(pods)
+	if v > s.limit {
+		v = s.limit
+	}
+	return thousandths(v)
 }
 
 // thousandths rounds a quantity up to whole thousandths, as Kubernetes does.
@@ -327,5 +360,5 @@ func (m *Machine) scale(n int32) {
 		}
 		less -= removed
 	}
-	m.replicas = n
+	m.replicas, m.due = n, 0
 }

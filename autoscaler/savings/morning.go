@@ -40,7 +40,7 @@ func (s *Saving) draw(w *Workload, review *tuning.Review, days []walk) error {
 	record := func(review *tuning.Review, o *schemas.Outcome, need *[]float64) ([]Moment, error) {
 		out := make([]Moment, 0, minutesADay)
 		err := review.Minutes(o, func(m *replay.Minute) {
-			if m.Start.Before(worst.Start) || !m.Start.Before(worst.Start.Add(day)) {
+			if since := m.Start.Unix() - worst.Start.Unix(); since < 0 || since >= 60*minutesADay {
 				return
 			}
 			out = append(out, Moment{m.Ready, m.MinReplicas, m.UnderProvisioned})

@@ -2,6 +2,8 @@ package savings
 
 import (
 	"maps"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
@@ -23,7 +25,7 @@ func Tuned(w *Workload, from, to time.Time, prices ...tuning.Price) ([]replay.To
 	if err != nil {
 		return nil, err
 	}
-	all, err := settled(w, own, from, to)
+	all, err := settled(w, own, from, to, prices...)
 	if err != nil {
 		return nil, err
 	}
@@ -37,14 +39,16 @@ func Tuned(w *Workload, from, to time.Time, prices ...tuning.Price) ([]replay.To
 }
 
 // settled returns what each day comes to with the autoscaler's own settings, which is given, and with
-// each other setting that is tried.
-func settled(w *Workload, own []replay.Totals, from, to time.Time) ([][]replay.Totals, error) {
+// each other setting that is tried. A lower target and a longer window need more pods, so they are not
+// tried after a setting whose pods alone cost too much.
+func settled(w *Workload, own []replay.Totals, from, to time.Time, prices ...tuning.Price) ([][]replay.Totals, error) {
 	all := [][]replay.Totals{own}
 	if w.Utilization[schemas.CPU] == 0 {
 		return all, nil
 	}
-	for _, target := range rivalTargets {
-		for _, window := range rivalStabilizations {
+	windows := rivalStabilizations
+	for _, target := range slices.Backward(rivalTargets) {
+		for i, window := range windows {
 			tuned := *w
 			tuned.Utilization = maps.Clone(w.Utilization)
 			tuned.Utilization[schemas.CPU] = target
@@ -53,10 +57,39 @@ func settled(w *Workload, own []replay.Totals, from, to time.Time) ([][]replay.T
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, days)
+			if all = append(all, days); tooDear(days, all, prices) {
+				windows = windows[:i]
+				break
+			}
 		}
 	}
 	return all, nil
+}
+
+// tooDear reports whether the pods of some days cost as much as the cheapest of all settings does with
+// its bad minutes, in each week and at each price.
+func tooDear(days []replay.Totals, all [][]replay.Totals, prices []tuning.Price) bool {
+	for i := range len(days) - tuning.Days {
+		for _, price := range prices {
+			least := math.Inf(1)
+			for _, other := range all {
+				least = min(least, price.CostOf(weekOf(other, i), weekOf(all[0], i)))
+			}
+			if weekOf(days, i).ReplicaHours() < least {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// weekOf adds up the week from a day on.
+func weekOf(days []replay.Totals, first int) *replay.Totals {
+	var sum replay.Totals
+	for _, d := range days[first : first+tuning.Days] {
+		sum.Add(d)
+	}
+	return &sum
 }
 
 // cheapest returns each day after the first week with the setting that was the cheapest one in the week
@@ -66,12 +99,7 @@ func cheapest(all [][]replay.Totals, price tuning.Price) []replay.Totals {
 	for i := range out {
 		best, least := 0, 0.
 		for k := range all {
-			var week, alone replay.Totals
-			for d := i; d < i+tuning.Days; d++ {
-				week.Add(all[k][d])
-				alone.Add(all[0][d])
-			}
-			if cost := price.CostOf(&week, &alone); k == 0 || cost < least {
+			if cost := price.CostOf(weekOf(all[k], i), weekOf(all[0], i)); k == 0 || cost < least {
 				best, least = k, cost
 			}
 		}

@@ -83,7 +83,7 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 	if err != nil {
 		return nil, err
 	}
-	others, err := settled(w, own, from, to)
+	others, err := settled(w, own, from, to, price)
 	if err != nil {
 		return nil, err
 	}
