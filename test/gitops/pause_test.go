@@ -40,7 +40,6 @@ func TestAPauseOfAThousand(t *testing.T) {
 	}
 	left := func(want int) error {
 		return eventually(func() error {
-			time.Sleep(2 * time.Second)
 			return is(len(must(bind.ListBorrowed(t.Context(), client, namespace))), want)
 		})
 	}
@@ -48,7 +47,7 @@ func TestAPauseOfAThousand(t *testing.T) {
 	defer stop()
 	check(t, errors.Join(eventually(func() error { return ask("pause", "s0") }), left(n-1), ask("resume", "s0"), decide(of(0), 12, true), left(n)))
 	began := time.Now()
-	check(t, errors.Join(ask("pause", "--all"), left(0)))
+	check(t, errors.Join(ask("pause", "--all"), eventually(func() error { return is(values(of(n-1)), "2 60 0") }), left(0)))
 	t.Logf("FIGURE %d components were given back within %.0f s", n, time.Since(began).Seconds())
 	stop()
 
