@@ -37,7 +37,7 @@ type Config struct {
 	// default is 30 s.
 	Timeout time.Duration
 	// Attempts is the largest number of attempts after temporary errors. The
-	// default is 4.
+	// default is 4. After the status 429 there are twice as many.
 	Attempts int
 	// Backoff is the pause before the second attempt. It doubles for each
 	// further one. The default is 200 ms.
@@ -81,7 +81,7 @@ func parse(u *url.URL) (Config, error) {
 }
 
 // complete checks the configuration and sets the defaults.
-func (c Config) complete() (Config, error) {
+func (c Config) complete(platform *agent) (Config, error) {
 	if c.Bucket == "" || strings.ContainsAny(c.Bucket, ":/") {
 		return c, c.invalid("bucket's name must be letters, digits, '-' and '.', but is %q", c.Bucket)
 	}
@@ -133,7 +133,7 @@ func (c Config) complete() (Config, error) {
 			&credentials.EnvAWS{},
 			&credentials.EnvMinio{},
 			&credentials.FileAWSCredentials{},
-			&credentials.IAM{Client: &http.Client{Timeout: 5 * time.Second}},
+			&credentials.IAM{Client: &http.Client{Transport: platform, Timeout: 5 * time.Second}},
 		})
 	}
 	return c, nil

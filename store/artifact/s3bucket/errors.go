@@ -44,6 +44,12 @@ func denied(err error) bool {
 	return ok && r.Code == "AccessDenied"
 }
 
+// throttled reports whether the server has asked for fewer requests.
+func throttled(err error) bool {
+	r, ok := answer(err)
+	return ok && r.StatusCode == http.StatusTooManyRequests
+}
+
 // answer returns the server's error, if err is one.
 func answer(err error) (minio.ErrorResponse, bool) {
 	var r minio.ErrorResponse
@@ -66,7 +72,7 @@ func misconfigured(err error) bool {
 }
 
 // explain returns the caller's error for the error of the last attempt.
-func (c Config) explain(op, key string, err error) error {
+func (c Config) explain(op, key string, attempts int, err error) error {
 	what := fmt.Sprintf("%s in s3 bucket %s at %s", strings.TrimSpace(op+" "+key), c.Bucket, c.Endpoint)
 	r, ok := answer(err)
 	if !ok {
@@ -82,7 +88,7 @@ func (c Config) explain(op, key string, err error) error {
 			}
 			return schemas.Errorf(schemas.CodeInvalidConfig, "%s: %w%s", what, err, hint)
 		}
-		return schemas.Errorf(schemas.CodeUnavailable, "%s: %d attempts, the last: %w", what, c.Attempts, err)
+		return schemas.Errorf(schemas.CodeUnavailable, "%s: %d attempts, the last: %w", what, attempts, err)
 	}
 	told := fmt.Sprintf("%s: HTTP status %d, %s", what, r.StatusCode, printable(r.Code))
 	switch {
@@ -95,7 +101,7 @@ func (c Config) explain(op, key string, err error) error {
 	case r.StatusCode == http.StatusInsufficientStorage || strings.Contains(r.Code, "StorageFull"):
 		return schemas.Errorf(schemas.CodeUnavailable, "%s: the store is full", told)
 	case temporary(err):
-		return schemas.Errorf(schemas.CodeUnavailable, "%s, %d attempts", told, c.Attempts)
+		return schemas.Errorf(schemas.CodeUnavailable, "%s, %d attempts", told, attempts)
 	case r.StatusCode == http.StatusUnauthorized, r.StatusCode == http.StatusForbidden:
 		return schemas.Errorf(schemas.CodeInvalidConfig, "%s: the server refuses these credentials this request", told)
 	case r.StatusCode == http.StatusNotImplemented:

@@ -104,7 +104,7 @@ func TestServerErrors(t *testing.T) {
 		{"a bucket elsewhere", 301, "PermanentRedirect", schemas.CodeInvalidConfig, "HTTP status 301, PermanentRedirect", 1},
 		{"an internal error", 500, "InternalError", schemas.CodeUnavailable, "HTTP status 500, InternalError, 3 attempts", 3},
 		{"an overloaded server", 503, "SlowDown", schemas.CodeUnavailable, "HTTP status 503, SlowDown, 3 attempts", 3},
-		{"too many requests", 429, "TooManyRequests", schemas.CodeUnavailable, "HTTP status 429", 3},
+		{"too many requests", 429, "TooManyRequests", schemas.CodeUnavailable, "HTTP status 429", 6},
 		{"writers that keep colliding", 409, "ConditionalRequestConflict", schemas.CodeUnavailable, "ConditionalRequestConflict, 3 attempts", 3},
 		{"a folder that vanishes again and again", 409, "ExistingObjectIsDirectory", schemas.CodeUnavailable, "ExistingObjectIsDirectory, 3 attempts", 3},
 		{"a gateway without a server", 502, "", schemas.CodeUnavailable, "HTTP status 502", 3},
@@ -392,6 +392,12 @@ func TestCredentials(t *testing.T) {
 
 	_, err := s3bucket.Open(t.Context(), u)
 	wantError(t, "open", err, schemas.CodeInvalidConfig, "no credentials found: set AWS_ACCESS_KEY_ID")
+
+	busy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
+	defer busy.Close()
+	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", busy.URL)
+	_, err = s3bucket.Open(t.Context(), u)
+	wantError(t, "open", err, schemas.CodeUnavailable, "service for credentials has failed: HTTP status 503")
 
 	file := "[default]\naws_access_key_id = " + accessKey + "\naws_secret_access_key = " + secretKey + "\n"
 	if err := os.WriteFile(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), []byte(file), 0o600); err != nil {

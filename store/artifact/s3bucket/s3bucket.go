@@ -25,6 +25,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	mathrand "math/rand/v2"
 	"net/url"
 	"strings"
 	"time"
@@ -32,6 +33,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 )
 
@@ -47,7 +49,8 @@ type Bucket struct {
 // New returns the bucket of a configuration. It looks for credentials, but makes no
 // request to the S3 server.
 func New(config Config) (*Bucket, error) {
-	config, err := config.complete()
+	platform := &agent{}
+	config, err := config.complete(platform)
 	if err != nil {
 		return nil, err
 	}
@@ -65,6 +68,9 @@ func New(config Config) (*Bucket, error) {
 	}
 	creds, err := core.GetCreds()
 	if err != nil || creds.SignerType == credentials.SignatureAnonymous || creds.AccessKeyID == "" {
+		if outage := platform.outage.Load(); outage != nil {
+			return nil, schemas.Errorf(schemas.CodeUnavailable, "s3: the platform's service for credentials has failed: %w", *outage)
+		}
 		return nil, config.invalid("no credentials found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give a shared credentials file or a role")
 	}
 	b := &Bucket{config: config, core: *core, idle: func() {}}
@@ -264,8 +270,11 @@ func (b *Bucket) retry(ctx context.Context, op, key string, attempt func(ctx con
 		switch {
 		case denied(err) && i < deniedAttempts:
 			pause = min(wait, deniedPause)
+		case throttled(err) && i < 2*b.config.Attempts:
+			// Some servers allow one write a second for each key. Its writers must not come back together.
+			pause += time.Duration(mathrand.Float64() * float64(wait))
 		case i >= b.config.Attempts || !temporary(err):
-			return b.config.explain(op, key, err)
+			return b.config.explain(op, key, i, err)
 		}
 		timer := time.NewTimer(pause)
 		select {
