@@ -158,11 +158,13 @@ func (r *runs) begin(ctx context.Context, now time.Time, all []workflows.Run) er
 			starts = append(starts, s)
 		}
 	}
-	if s, ok := switched.start(now, all); ok && !suspended["cycle"] {
+	if s, ok := switched.start(now, all); ok && !suspended["cycle"] && !suspended["infer"] {
 		starts = append(starts, s)
 	}
 	if facts.known {
 		if s, ok := first(r.config.Backfill, facts.until.Sub(facts.from), now, r.config.Pipelines, all); ok {
+			starts = append(starts, s)
+		} else if s, ok := resumed(r.config.Backfill, &facts, now, all); ok {
 			starts = append(starts, s)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/self-scaling/self-scaling/store/daily"
 	"github.com/self-scaling/self-scaling/store/forecasts"
 	"github.com/self-scaling/self-scaling/store/models"
+	"github.com/self-scaling/self-scaling/store/samples"
 )
 
 // facts is what the controller last read from the store.
@@ -20,6 +21,7 @@ type facts struct {
 	read time.Time
 	// from and until are the time range of the samples. They are zero if there are none.
 	from, until time.Time
+	backfill    samples.Backfill
 	head        uint64 // number of the head that has the decisions
 	decisions   map[schemas.ComponentID]*schemas.Decision
 	models      uint64 // number of the head of the accepted models
@@ -45,6 +47,11 @@ func (c *Controller) readStore(ctx context.Context, now time.Time) error {
 	collected := !measured.Manifest.To.Equal(f.until)
 	over := collected && measured.Manifest.To.Truncate(day).After(f.until.Truncate(day)) // a day
 	f.from, f.until = measured.Manifest.From, measured.Manifest.To
+	if c.config.Backfill > 0 {
+		if f.backfill, err = samples.New(store, samples.Options{}).Backfill(ctx); err != nil {
+			return fmt.Errorf("read how far the backfill is: %w", err)
+		}
+	}
 	accepted, err := latest(ctx, store, schemas.ModelsHead)
 	if err != nil {
 		return fmt.Errorf("read which models are accepted: %w", err)

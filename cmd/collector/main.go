@@ -36,7 +36,9 @@ does no harm. It needs permission to list pods in -namespace.
 
 -prometheus URL: a Prometheus server that scrapes the kubelets and
 kube-state-metrics, as that is installed by default. It has a history: -backfill 672h
-reads four weeks. The cluster says which components there are and how they are named,
+reads four weeks, the newest day first. Each day is stored at once, and the next
+backfill goes on where one was interrupted.
+The cluster says which components there are and how they are named,
 as with -cluster; -watch-namespaces and -labels select them. The collector needs
 permission to list pods, workloads and autoscalers. It fails where pods run and
 Prometheus knows nothing of any. -prometheus-config has the login for the server:
@@ -128,6 +130,7 @@ func (s *settings) source(ctx context.Context, env jobs.Env, opts *collector.Opt
 	case s.history != "":
 		return s.recorded(ctx, env, opts)
 	case s.prometheus != "":
+		opts.ByDay = true
 		client, err := s.cluster.Connect()
 		if err != nil {
 			return nil, err

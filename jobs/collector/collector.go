@@ -25,6 +25,9 @@ type Options struct {
 	// the last complete bucket and the missing buckets before it, up to 6
 	// hours.
 	Backfill time.Duration
+	// ByDay commits a backfill of more than a day one day at a time, the newest first. After an
+	// interruption, the next backfill goes on. It is for a source that is slow or may fail.
+	ByDay bool
 }
 
 // catchUp is the length of the history that a run reads after missed runs.
@@ -49,6 +52,14 @@ func Collect(ctx context.Context, src schemas.UsageSource, opts Options, env job
 		return samples.Report{}, err
 	}
 	table := samples.New(env.Store, samples.Options{Step: step, Retention: opts.Retention, Writer: env.Version})
+	if opts.ByDay && min(opts.Backfill, table.Retention()) > day {
+		return backfill(ctx, src, table, opts, env)
+	}
+	return collect(ctx, src, table, env, func() (time.Time, time.Time, error) { return window(ctx, table, opts, env.Now) })
+}
+
+// collect stages a period under the run-id, unless that was done before, and merges it.
+func collect(ctx context.Context, src schemas.UsageSource, table *samples.Table, env jobs.Env, period func() (from, to time.Time, err error)) (samples.Report, error) {
 	staged, ok, err := table.Staged(ctx, env.Run)
 	if err != nil {
 		return samples.Report{}, err
@@ -56,12 +67,12 @@ func Collect(ctx context.Context, src schemas.UsageSource, opts Options, env job
 	if ok {
 		env.Log.Info("samples were staged before", "rows", staged.Labels["rows"])
 	} else {
-		from, to, err := window(ctx, table, opts, env.Now)
+		from, to, err := period()
 		if err != nil {
 			return samples.Report{}, err
 		}
 		stage := table.Stage(env.Run)
-		if err := ask(ctx, src, stage, from, to, step, env.Report); err != nil {
+		if err := ask(ctx, src, stage, from, to, table.Step(), env.Report); err != nil {
 			return samples.Report{}, err
 		}
 		if staged, err = stage.Commit(ctx); err != nil {
@@ -108,7 +119,6 @@ func window(ctx context.Context, table *samples.Table, opts Options, now time.Ti
 // ask reads and stages the buckets in [from, to), one day at a time. It reports the
 // number of buckets.
 func ask(ctx context.Context, src schemas.UsageSource, stage *samples.Stage, from, to time.Time, step time.Duration, report func(done, total int)) error {
-	const day = 24 * time.Hour
 	buckets := func(until time.Time) int { return int(until.Sub(from) / step) }
 	for start := from; start.Before(to); {
 		end := start.Truncate(day).Add(day)
