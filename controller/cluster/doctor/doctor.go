@@ -411,6 +411,9 @@ func (e *examination) look(ctx context.Context) Finding {
 	if err := e.settings(ctx, sets.Items); err != nil {
 		return unasked(check, err)
 	}
+	if cause, ok := e.cannotStart(ctx, check); ok {
+		return cause
+	}
 	if problem.Check != "" {
 		return problem
 	}
