@@ -37,9 +37,6 @@ snapshot:
   version_template: "{{ incpatch .Version }}-snapshot"
 
 # CHANGELOG.md has the notes: the workflow passes the section of the version.
-changelog:
-  disable: true
-
 release:
   github: {owner: self-scaling, name: self-scaling}
   prerelease: auto

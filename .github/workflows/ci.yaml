@@ -10,9 +10,10 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
-        with: {go-version-file: go.mod}
+        with: {go-version: "1.26", check-latest: true} # the tools need a newer Go than go.mod
       - run: make test
       - run: make lint
+      - run: make test-compat
   demonstration:
     strategy:
       matrix: {os: [macos-15, windows-2025]}
@@ -28,5 +29,7 @@ jobs:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0}
       - uses: actions/setup-go@v6
-        with: {go-version-file: go.mod}
+        with: {go-version: "1.26", check-latest: true} # the tools need a newer Go than go.mod
       - run: make snapshot
+      - name: The program of an archive works in another folder
+        run: tar -xzf dist/selfscale_*_linux_amd64.tar.gz -C "$RUNNER_TEMP" && cd "$RUNNER_TEMP" && ./selfscale demo

@@ -13,7 +13,7 @@ jobs:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0}
       - uses: actions/setup-go@v6
-        with: {go-version-file: go.mod}
+        with: {go-version: "1.26", check-latest: true} # the tools need a newer Go than go.mod
       - name: Release notes
         run: |
           awk -v version="## ${GITHUB_REF_NAME#v}" '/^## /{on = $0 == version; next} on' CHANGELOG.md > "$RUNNER_TEMP/notes.md"
@@ -25,6 +25,7 @@ jobs:
 
   # Each architecture is built on its own kind of machine, because emulation takes an hour.
   images:
+    needs: programs
     strategy:
       matrix:
         include:
