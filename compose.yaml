@@ -6,6 +6,10 @@
 #
 #   docker compose --profile demo up --build demo
 #
+# KUBECONFIG must be one file with a token or a certificate in it: the image has no login helper. Its
+# server must not be 127.0.0.1, which is the container. If only you may read the file, set
+# SELFSCALE_USER="$(id -u)". `selfscale serve --data DIR` has none of these limits.
+#
 # Whoever reaches the port may do everything: it is published on this machine alone.
 name: self-scaling
 

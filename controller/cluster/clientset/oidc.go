@@ -1,0 +1,3 @@
+package clientset
+
+import _ "k8s.io/client-go/plugin/pkg/client/auth/oidc" // for kubeconfigs with auth-provider: oidc
