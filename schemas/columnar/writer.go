@@ -37,6 +37,10 @@ const zstdLevel = 1
 // Snappy.
 const fewRows = GroupRows / 16
 
+// fewTexts is the same for a column of long texts, such as the records of decisions, which
+// are most of their file.
+const fewTexts = 8
+
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Writer builds one file, group of rows by group of rows. Equal rows give equal
@@ -79,6 +83,8 @@ func (w *Writer) start(rows int) error {
 	}
 	for _, c := range w.schema.Columns {
 		switch {
+		case c.Kind == Text && !c.Repeats && rows >= fewTexts:
+			props = append(props, parquet.WithCompressionFor(c.Name, compress.Codecs.Zstd))
 		case c.Repeats:
 			props = append(props, parquet.WithDictionaryFor(c.Name, true))
 		case c.Kind.isInteger():

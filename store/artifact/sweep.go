@@ -27,6 +27,8 @@ type SweepOptions struct {
 	Runs time.Duration
 	// Grace is the age up to which the sweep keeps any object, at least [MinGrace].
 	Grace time.Duration
+	// Expiry limits the age of forecasts, decisions and balances. The zero value keeps them.
+	Expiry Expiry
 }
 
 // DefaultSweepOptions keeps a week of sample heads, a month of nightly models, a day of decisions in
@@ -58,7 +60,7 @@ func (o SweepOptions) Validate() error {
 	if o.Grace < MinGrace {
 		return schemas.Errorf(schemas.CodeInvalidConfig, "grace must be at least %s, but is %s", MinGrace, o.Grace)
 	}
-	return nil
+	return o.Expiry.validate()
 }
 
 // SweepReport is the result of a sweep.
@@ -70,6 +72,8 @@ type SweepReport struct {
 	DeletedBytes int64
 	// Invalid names damaged heads and manifests. The sweep does not keep their files.
 	Invalid []string
+	// Spared means that no result has expired because the store is an old one, see [Expiry.OldStore].
+	Spared bool
 }
 
 // Sweep deletes old heads, old manifests of runs, the data files that no remaining head or manifest
@@ -87,6 +91,9 @@ func (s *Store) Sweep(ctx context.Context, o SweepOptions) (SweepReport, error) 
 		return SweepReport{}, err
 	}
 	w := sweep{store: s, options: o, now: s.opts.Clock.Now(), keep: make(map[string]bool)}
+	if err := w.spareOldStore(ctx); err != nil {
+		return w.report, err
+	}
 	// List the objects before reading the references. A file that a new manifest commits in
 	// between is then not listed, or it is marked.
 	if err := w.list(ctx); err != nil {
@@ -168,14 +175,18 @@ func (w *sweep) markHeads(ctx context.Context, p schemas.Pipeline, heads []Objec
 			read[i], errs[i] = w.store.ReadHead(ctx, p, number)
 		})
 		for i, o := range chunk {
-			if valid >= limit && w.age(o) > w.options.Grace {
+			age := w.age(o)
+			if valid == 0 {
+				age = 0 // nothing of the current head expires
+			}
+			if (valid >= limit || w.options.Expiry.endsHead(p, age)) && age > w.options.Grace {
 				return nil
 			}
 			switch {
 			case errs[i] == nil:
 				valid++
 				w.keep[o.Key] = true
-				w.keepFiles(read[i].Manifest)
+				w.keepFiles(read[i].Manifest, age)
 				w.keepRuns(read[i].Manifest)
 			case errors.Is(errs[i], ErrNotFound):
 			case invalid(errs[i]):
@@ -190,13 +201,14 @@ func (w *sweep) markHeads(ctx context.Context, p schemas.Pipeline, heads []Objec
 
 func (w *sweep) markRuns(ctx context.Context) error {
 	var keys []string
+	var ages []time.Duration
 	err := w.store.bucket.List(ctx, "runs/", func(o ObjectInfo) bool {
 		if !strings.HasSuffix(o.Key, "/manifest.json") {
 			w.keep[o.Key] = true // an unknown key
 			return true
 		}
 		if w.options.Runs == 0 || w.age(o) <= max(w.options.Runs, w.options.Grace) {
-			keys = append(keys, o.Key)
+			keys, ages = append(keys, o.Key), append(ages, w.age(o))
 		}
 		return true
 	})
@@ -210,7 +222,7 @@ func (w *sweep) markRuns(ctx context.Context) error {
 		w.keep[key] = true
 		switch {
 		case errs[i] == nil:
-			w.keepFiles(read[i])
+			w.keepFiles(read[i], ages[i])
 		case errors.Is(errs[i], ErrNotFound):
 		case invalid(errs[i]):
 			w.report.Invalid = append(w.report.Invalid, key)
@@ -221,9 +233,11 @@ func (w *sweep) markRuns(ctx context.Context) error {
 	return nil
 }
 
-func (w *sweep) keepFiles(m Manifest) {
+func (w *sweep) keepFiles(m Manifest, age time.Duration) {
 	for _, f := range m.Files {
-		w.keep[f.Key] = true
+		if !w.options.Expiry.endsFile(f, age) {
+			w.keep[f.Key] = true
+		}
 	}
 }
 

@@ -1,7 +1,8 @@
 // Package forecasts stores the forecasts and decisions of inference. Each run adds one
 // head to the pipeline [schemas.ForecastsHead], with the forecasts and the decisions as
 // Parquet. The forecasts of metrics are in files of their own. Nothing is overwritten, so
-// that each forecast can later be compared with the usage.
+// that each forecast can later be compared with the usage. A sweep deletes the forecasts of
+// a head long before its decisions, see [artifact.Expiry].
 //
 // Before a run applies its decisions, [Writer.Record] commits them to the pipeline
 // [schemas.DecisionsHead]. That pipeline accepts no run that is older than the newest
@@ -106,7 +107,7 @@ const fileComponents = 512
 func NewWriter(store *artifact.Store, version string, s Set) *Writer {
 	m := artifact.Manifest{
 		Kind: kind, Run: s.Run, Step: StepName, Writer: version,
-		From: s.Now, To: s.DataUntil, Labels: map[string]string{"now": s.Now.UTC().Format(time.RFC3339)},
+		From: s.Now, To: s.DataUntil, Labels: map[string]string{"now": s.Now.UTC().Format(time.RFC3339), artifact.ExpiresLabel: "true"},
 	}
 	if s.DataUntil.Before(s.Now) {
 		m.From = s.DataUntil

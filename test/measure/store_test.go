@@ -1,0 +1,189 @@
+//go:build measure
+
+package measure_test
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	clocktesting "k8s.io/utils/clock/testing"
+
+	"github.com/self-scaling/self-scaling/autoscaler"
+	"github.com/self-scaling/self-scaling/autoscaler/balance"
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/tuning"
+	"github.com/self-scaling/self-scaling/controller/accuracy"
+	"github.com/self-scaling/self-scaling/forecast/train"
+	"github.com/self-scaling/self-scaling/jobs"
+	"github.com/self-scaling/self-scaling/jobs/collector"
+	"github.com/self-scaling/self-scaling/jobs/dataset"
+	"github.com/self-scaling/self-scaling/jobs/inference"
+	"github.com/self-scaling/self-scaling/jobs/trainer"
+	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/store/artifact"
+	"github.com/self-scaling/self-scaling/store/artifact/filebucket"
+	"github.com/self-scaling/self-scaling/store/daily"
+	"github.com/self-scaling/self-scaling/workflows"
+	"github.com/self-scaling/self-scaling/workflows/record"
+)
+
+var (
+	storeDays   = flag.Int("store-days", 1, "days that TestStoreSize simulates; after 35, only the balances grow")
+	storeFolder = flag.String("store-folder", "", "empty folder in which TestStoreSize leaves its store")
+)
+
+// hundred is a cluster of a hundred components in mode Auto, whose CPU and memory have a wave and noise.
+type hundred struct{ autoscaler.OnePolicy }
+
+func (hundred) Name() string              { return "Hundred" }
+func (hundred) Moves(_, _ time.Time) bool { return true }
+
+func (hundred) Bind(context.Context, *framework.CycleState, *framework.Candidate, *schemas.Decision) *framework.Status {
+	return nil
+}
+
+func (hundred) Samples(_ context.Context, from, to time.Time, step time.Duration, add func(*schemas.Sample) error) error {
+	cpu, memory := .25, float64(1<<30)
+	setup := schemas.Setup{MinReplicas: 1, MaxReplicas: 100, Requests: schemas.Requests{schemas.CPU: cpu}, Utilization: map[schemas.Resource]float64{schemas.CPU: .7}}
+	for at := from; at.Before(to); at = at.Add(step) {
+		noise := rand.New(rand.NewPCG(uint64(at.Unix()), 1))
+		for c := range 100 {
+			cores := float64(1+c%7) * (1.2 + math.Sin(2*math.Pi*float64(at.Unix())/86400+float64(c)))
+			pods := slices.Repeat([]int32{int32(cores/.175) + 1}, 15)
+			s := schemas.Sample{
+				Component: schemas.ComponentID{Namespace: "team", Service: fmt.Sprint("service-", c/4), Component: fmt.Sprint("part-", c)}, Start: at,
+				Replicas: &pods[0], CPURequest: &cpu, MemoryRequest: &memory, Minutes: map[schemas.Resource]schemas.Readings{},
+				Scaling: &schemas.Scaling{Pods: pods, Ready: pods, Floor: pods, Setup: setup},
+			}
+			read := func(r schemas.Resource, level, spread float64) *schemas.Usage {
+				u := &schemas.Usage{Count: 15}
+				for range u.Count {
+					v := level * math.Exp(spread*noise.NormFloat64())
+					s.Minutes[r], u.Mean, u.Max = append(s.Minutes[r], v), u.Mean+v/15, max(u.Max, v)
+				}
+				return u
+			}
+			s.CPU, s.Memory = read(schemas.CPU, cores, .2), read(schemas.Memory, (1+cores)*(256<<20), .02)
+			if err := add(&s); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// dated is a folder whose files have the times of a simulated clock.
+type dated struct {
+	artifact.Bucket
+	folder string
+	clock  *clocktesting.FakeClock
+}
+
+func (d dated) Create(ctx context.Context, key string, data []byte) error {
+	return d.stamp(key, d.Bucket.Create(ctx, key, data))
+}
+
+func (d dated) Put(ctx context.Context, key string, data []byte) error {
+	return d.stamp(key, d.Bucket.Put(ctx, key, data))
+}
+
+func (d dated) stamp(key string, err error) error {
+	if err != nil {
+		return err
+	}
+	return os.Chtimes(filepath.Join(d.folder, key), time.Time{}, d.clock.Now())
+}
+
+// kibibytes returns the room that the parts of a store take in blocks of 4 KiB.
+func kibibytes(folder string) (map[string]int64, error) {
+	out := map[string]int64{}
+	return out, fs.WalkDir(os.DirFS(folder), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		info, err := entry.Info()
+		if parts := strings.Split(path, "/"); err == nil && len(parts) > 1 {
+			if parts[0] != "runs" {
+				parts[0] += "/" + parts[1]
+			}
+			size := (info.Size() + 4095) / 4096 * 4
+			out[parts[0]] += size
+			out["all"] += size
+		}
+		return err
+	})
+}
+
+// TestStoreSize runs the steps of an installation with the default schedules and retention.
+func TestStoreSize(t *testing.T) {
+	const day = 24 * time.Hour
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx, clock, folder := t.Context(), clocktesting.NewFakeClock(time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)), cmp.Or(*storeFolder, t.TempDir())
+	bucket, err := filebucket.New(folder)
+	check(err)
+	store := artifact.New(dated{bucket, folder, clock}, artifact.Options{Clock: clock})
+	keep := artifact.DefaultSweepOptions()
+	keep.Expiry = artifact.DefaultExpiry()
+	profile, err := autoscaler.Profile("default")
+	check(err)
+	cluster := hundred{autoscaler.OnePolicy(schemas.DefaultPolicy())}
+	cluster.Mode, cluster.MaxReplicas = schemas.Auto, 100
+	decide := inference.New(inference.Config{Framework: autoscaler.Only(profile, cluster), Catalog: func(context.Context) (inference.Catalog, error) { return cluster, nil }})
+	training := train.DefaultOptions()
+	training.Fit.Epochs, training.Examples = 1, training.Examples/8 // a better model is no larger
+	var ledger balance.Ledger
+	backfill := 28 * day
+	for end := clock.Now().AddDate(0, 0, *storeDays); !clock.Now().After(end); clock.Step(schemas.DefaultStep) {
+		now := clock.Now()
+		env := jobs.Env{Store: store, Log: slog.New(slog.DiscardHandler), Run: now.Format("cycle-2006-01-02T150405Z"), Now: now, Version: "test"}
+		check(collector.New(cluster, collector.Options{Backfill: backfill})(ctx, env))
+		backfill = 0
+		check(decide(ctx, env))
+		check(record.Write(ctx, store, "test", workflows.Run{ID: env.Run, Pipeline: "cycle", Phase: workflows.Succeeded, Finished: &now}))
+		if today := (daily.Table{Day: now.Truncate(day), Until: now}); now.After(today.Day) {
+			check(ledger.Extend(ctx, store, &today, now))
+			check(daily.WriteToday(ctx, store, "test", today))
+			continue
+		}
+		table, err := accuracy.Judge(ctx, store, now.Add(-day))
+		check(err)
+		check(tuning.Extend(ctx, store, &table))
+		check(ledger.Extend(ctx, store, &table, now))
+		check(daily.Write(ctx, store, "test", table))
+		shards, err := dataset.Build(ctx, dataset.Options{}, env)
+		check(err)
+		for _, env.Shard = range append(shards, "") {
+			check(trainer.New(trainer.Config{Options: training, Commit: env.Shard == ""})(ctx, env))
+		}
+
+		size, err := kibibytes(folder) // which is largest before the sweep
+		check(err)
+		var memory runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&memory)
+		t.Logf("%s: heap %d KiB, store %v", now.Format(time.DateOnly), memory.HeapAlloc>>10, size)
+		if size["all"] > 600<<10 {
+			t.Errorf("the store has %d MiB, want at most 600", size["all"]>>10)
+		}
+		_, err = store.Sweep(ctx, keep)
+		check(err)
+	}
+}
