@@ -5,11 +5,18 @@
 fullnameOverride: ""
 # -- Labels of all objects.
 commonLabels: {}
+# -- Annotations of all pods.
+podAnnotations: {}
+# The user and the groups of all pods. null leaves one to the platform. On OpenShift, so does 65532.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
 
 # -- cluster: pipelines run as Workflows or Jobs, and share data in an S3 store.
 # standalone: one pod does everything, and keeps its data on a volume. It needs neither Argo
 # nor S3. It measures and decides every quarter of an hour, and trains every night.
-# The values engine, store, workflows, schedules, training, retention and those of the other
+# The values engine, store, workflows, schedules, training and those of the other
 # programs apply to the mode cluster only.
 mode: cluster
 # -- The engine of the pipelines: argo (Argo Workflows 3.7 or 4.1), or jobs (plain Kubernetes
@@ -139,6 +146,8 @@ inference:
     annotations: {}
 
 workflows:
+  # -- The instanceID of Argo's controller, if it has one.
+  instanceID: ""
   # -- The largest number of pods that one run has at a time.
   parallelism: 4
   # -- Seconds after which a run is stopped, including the time that it waits for an earlier run.
@@ -192,12 +201,20 @@ training:
   # -- The shortest time between such a training and the one before it.
   interval: 6h
 
-# How long the store keeps data. It never deletes forecasts and decisions.
+# How long the store keeps data. docs/store.md has the sizes.
 retention:
   # -- Deletes old data. If it is false, the store grows without limit.
   enabled: true
-  # -- The time of the deletion, in the time zone of the schedules.
+  # -- The time of the deletion, in the time zone of the schedules; in the mode standalone, UTC.
   cron: ["30 2 * * *"]
+  # -- How long forecasts are kept, at least 48h. 0s keeps them for good, as with the next two.
+  forecasts: 48h
+  # -- How long decisions are kept, at least as long as forecasts.
+  decisions: 336h
+  # -- How long the daily balances are kept, at least 192h.
+  balances: 8784h
+  # -- Applies these three to a store that version 0.1.0 has begun, too. Otherwise it grows without limit.
+  oldStore: false
   # -- The number of trainings whose models are kept.
   models: 31
   # -- How long the records of runs and their intermediate files are kept. It must not be
@@ -336,8 +353,8 @@ standalone:
   priorityClassName: ""
 
 # The hooks that run when the release is uninstalled. They release every floor, delete the HPAs
-# that self-scaling has made, and remove all runs at the end. They use the controller's image, and
-# have permissions of their own, which exist only while they run.
+# that self-scaling has made, and remove all runs at the end. They use the image of the controller
+# or of the standalone pod, and have permissions of their own, which exist only while they run.
 restore:
   enabled: true
   # -- Seconds after which a hook fails. If the first one fails, the uninstall fails. Give helm

@@ -87,7 +87,7 @@ func assemble(ctx context.Context, o *options, at net.Addr, registry *prometheus
 	services := clusterservices.New(client, o.Namespace, clusterservices.Options{Scope: scope, Log: log})
 	c := api.Config{
 		View: shown, Services: services, TrainValues: services, Submitter: runs.Submitter(e.Submitter), Pipelines: workflows.Pipelines(),
-		Records: records{record.NewReader(store)}, Sweep: sweep(o.store, drivers), Rollback: rollBack(o.store, drivers), Workflow: link(o, config), Page: web.Handler(""),
+		Records: records{record.NewReader(store)}, Sweep: sweep(o.store, drivers, config), Rollback: rollBack(o.store, drivers), Workflow: link(o, config), Page: web.Handler(""),
 		Name: "self-scaling", Version: programVersion(), Limits: api.Limits{Reads: o.reads, Writes: o.writes}, Metrics: registry, Log: log,
 	}
 	switch o.auth {
@@ -151,14 +151,18 @@ func hosts(at net.Addr) []string {
 
 // sweep deletes by the retention. The store is opened for each time: nothing else but a
 // rollback writes.
-func sweep(storeURL string, drivers artifact.Drivers) func(context.Context) (int, error) {
+func sweep(storeURL string, drivers artifact.Drivers, i *installation.Installation) func(context.Context) (int, error) {
 	return func(ctx context.Context) (n int, err error) {
+		keep, _, _, err := i.Sweep()
+		if err != nil {
+			return 0, err
+		}
 		store, err := artifact.Open(ctx, storeURL, drivers, artifact.Options{})
 		if err != nil {
 			return 0, err
 		}
 		defer func() { err = errors.Join(err, store.Close()) }()
-		report, err := store.Sweep(ctx, artifact.DefaultSweepOptions())
+		report, err := store.Sweep(ctx, keep)
 		return len(report.Deleted), err
 	}
 }

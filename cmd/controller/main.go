@@ -17,6 +17,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterflags"
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
+	"github.com/self-scaling/self-scaling/cmd/internal/hooks"
 	"github.com/self-scaling/self-scaling/cmd/internal/memory"
 )
 
@@ -59,11 +60,11 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	run := run
 	switch {
 	case len(args) > 0 && args[0] == "restore":
-		run, args = restore, args[1:]
+		return command.Exit("controller", hooks.Restore(ctx, "controller", programVersion(), args[1:], stdout, stderr), stderr)
 	case len(args) > 0 && args[0] == "report":
 		run, args = report, args[1:]
 	case len(args) > 0 && args[0] == "check":
-		return command.Exit("controller check", check(ctx, args[1:], stdout), stderr)
+		return command.Exit("controller check", hooks.Check(ctx, "controller", args[1:], stdout), stderr)
 	}
 	return command.Exit("controller", run(ctx, args, stdout, stderr), stderr)
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
+	"github.com/self-scaling/self-scaling/cmd/internal/hooks"
 	"github.com/self-scaling/self-scaling/cmd/internal/memory"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/backtest"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
@@ -24,6 +25,9 @@ var version string
 
 func main() {
 	memory.Limit()
+	if len(os.Args) > 1 && os.Args[1] == "hook" { // for the chart, and not for people
+		os.Exit(hooks.Main("selfscale hook", command.Version(version), os.Args[2:], os.Stdout, os.Stderr))
+	}
 	os.Exit(cli.Main(commands(), version, os.Args[1:], os.Stdout, os.Stderr))
 }
 

@@ -60,6 +60,9 @@ type Installation struct {
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
 	NodeSelector     map[string]string             `json:"nodeSelector,omitempty"`
 	Tolerations      []corev1.Toleration           `json:"tolerations,omitempty"`
+
+	PodAnnotations     map[string]string          `json:"podAnnotations,omitempty"`
+	PodSecurityContext *corev1.PodSecurityContext `json:"podSecurityContext,omitempty"`
 }
 
 // Engine is the program that runs the pipelines.
@@ -109,8 +112,7 @@ type Training struct {
 	Interval schemas.Duration `json:"interval,omitempty"`
 }
 
-// Retention configures how long the store keeps data that is no longer in use. Forecasts and decisions
-// are never deleted.
+// Retention configures how long the store keeps data that is no longer in use.
 type Retention struct {
 	// Enabled turns the deletion on. The default is true.
 	Enabled *bool `json:"enabled,omitempty"`
@@ -124,6 +126,23 @@ type Retention struct {
 	Runs schemas.Duration `json:"runs,omitempty"`
 	// Grace is the least age of deleted data. The default is 2 days.
 	Grace schemas.Duration `json:"grace,omitempty"`
+	// Forecasts, Decisions, Balances and OldStore are those of [artifact.Expiry]. The defaults are
+	// those of [artifact.DefaultExpiry].
+	Forecasts *schemas.Duration `json:"forecasts,omitempty"`
+	Decisions *schemas.Duration `json:"decisions,omitempty"`
+	Balances  *schemas.Duration `json:"balances,omitempty"`
+	OldStore  bool              `json:"oldStore,omitempty"`
+}
+
+func (r *Retention) expiry() artifact.Expiry {
+	e := artifact.DefaultExpiry()
+	for age, given := range map[*time.Duration]*schemas.Duration{&e.Forecasts: r.Forecasts, &e.Decisions: r.Decisions, &e.Balances: r.Balances} {
+		if given != nil {
+			*age = time.Duration(*given)
+		}
+	}
+	e.OldStore = r.OldStore
+	return e
 }
 
 // Sweep returns what the store keeps and when the rest is deleted. It returns false if nothing is ever
@@ -150,6 +169,7 @@ func (i *Installation) Sweep() (artifact.SweepOptions, schedule.Schedule, bool, 
 	if o.Runs < o.Grace {
 		return o, s, false, invalid("retention.runs must be at least retention.grace, %s, but is %s", o.Grace, o.Runs)
 	}
+	o.Expiry = r.expiry()
 	if err := o.Validate(); err != nil {
 		return o, s, false, invalid("retention: %w", err)
 	}

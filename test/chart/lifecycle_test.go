@@ -115,7 +115,11 @@ func TestUninstallingGivesFloorsBackBeforeAndAfterTheRestGoes(t *testing.T) {
 				pod := j.Spec.Template.Spec
 				account = pod.ServiceAccountName
 				c := pod.Containers[0]
-				if diff := cmp.Diff([]string{"/bin/controller"}, c.Command); diff != "" || c.Args[0] != "restore" {
+				program := []string{"/bin/controller"}
+				if strings.Contains(values, "mode: standalone") {
+					program = []string{"/bin/selfscale", "hook"}
+				}
+				if diff := cmp.Diff(program, c.Command); diff != "" || c.Args[0] != "restore" {
 					t.Errorf("the hook runs %v %v, want the controller's restore", c.Command, c.Args)
 				}
 				// A standalone installation makes nothing but its floors.
@@ -135,7 +139,7 @@ func TestUninstallingGivesFloorsBackBeforeAndAfterTheRestGoes(t *testing.T) {
 			}
 			for _, h := range hooks {
 				a := h.GetAnnotations()
-				if !strings.Contains(a[hookAnnotation], "post-delete") && h.GetKind() != "Job" || a[deleteAnnotation] != "before-hook-creation,hook-succeeded" {
+				if !strings.Contains(a[hookAnnotation], "-delete") || a[deleteAnnotation] != "before-hook-creation,hook-succeeded" {
 					t.Errorf("%s: annotations %v, want those of a hook that goes again", id(h), a)
 				}
 				if h.GetKind() != "Job" && weight(h) >= 0 {

@@ -41,6 +41,7 @@ func series(t *testing.T) map[string][]string {
 	all := &collectors{controller.NewMetrics(0)}
 	apitest.New(t, nil, func(c *api.Config) { c.Metrics = all })
 	metered.Drivers(nil, all)
+	metered.Volume(all)
 	ch := make(chan *prometheus.Desc)
 	go func() {
 		defer close(ch)

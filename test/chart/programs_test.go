@@ -40,7 +40,7 @@ var isFlag = regexp.MustCompile(`^--?([a-z-]+)(=|$)`)
 func TestEveryProgramKnowsTheFlagsThatItIsGiven(t *testing.T) {
 	given := map[string]map[string]bool{} // by program and subcommand
 	add := func(c *corev1.Container) {
-		key := filepath.Base(c.Command[0])
+		key := filepath.Base(strings.Join(c.Command, " "))
 		args := c.Args
 		if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 			key, args = key+" "+args[0], args[1:]

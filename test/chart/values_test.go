@@ -18,6 +18,7 @@ var others = map[string]string{
 	"image.pullPolicy": "Always", "backfill": "24h", "store.url": "s3://other", "prometheus.url": "http://other:9090",
 	"global.imagePullSecrets": "[other]", "discovery.labels": "[recommended]", "discovery.scalables": "[{group: a.example, resource: b}]",
 	"watchNamespaces": "[other]", "calendars": "[{configMap: other}]", "timeZones": "[{zone: Europe/Madrid}]",
+	"podAnnotations": "{other: a}", "retention.forecasts": "77h", "retention.decisions": "777h", "retention.balances": "777h",
 	"schedules.collect": "{suspend: true}", "schedules.infer": "{suspend: true}",
 	"schedules.timezone": "Europe/Madrid", "networkPolicy.ingressFrom": "[{podSelector: {}}]",
 	"api.service.type": "NodePort", "metrics.serviceMonitor.interval": "7s", "api.argoUI": "https://argo.example",

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	clocktesting "k8s.io/utils/clock/testing"
+
 	"github.com/self-scaling/self-scaling/forecast/network"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/columnar"
@@ -192,4 +194,28 @@ func TestStoreIsContinued(t *testing.T) {
 		run(t, dir, "selfscale models rollback current --store store")
 		decides(stored+day+7*time.Hour, "run-16260")
 	})
+}
+
+func TestNoResultOfAnOldStoreExpiresWithoutConsent(t *testing.T) {
+	for _, name := range []string{"61a0cbe", "2017ea0"} { // which promised to keep them
+		dir := release(filepath.Join("testdata/releases", name)).store(t)
+		step(t, dir, "inference", stored+time.Hour)
+		later := artifact.New(must(filebucket.New(filepath.Join(dir, "store"))), artifact.Options{Clock: clocktesting.NewFakePassiveClock(time.Now().AddDate(2, 0, 0))})
+		keep := artifact.DefaultSweepOptions()
+		keep.Expiry = artifact.DefaultExpiry()
+		for _, want := range []int{9, 1} {
+			report, err := later.Sweep(t.Context(), keep)
+			check(t, err)
+			whole := 0
+			for head, err := range later.Heads(t.Context(), schemas.ForecastsHead) {
+				check(t, err)
+				check(t, later.VerifyHead(t.Context(), head))
+				whole++
+			}
+			if whole != want || report.Spared == keep.Expiry.OldStore {
+				t.Errorf("%s with %+v: %d sets are left, want %d; spared: %t", name, keep.Expiry, whole, want, report.Spared)
+			}
+			keep.Expiry.OldStore = true
+		}
+	}
 }

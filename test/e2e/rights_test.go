@@ -46,6 +46,7 @@ func TestRights(t *testing.T) {
 			r.helm(t, "install", args...)
 			want := rightsOf(string(golden))
 			delete(want, r.name+"-restore") // comes and goes with the hooks
+			delete(want, r.name+"-remove")
 			for _, rights := range want {
 				reduce(rights)
 			}

@@ -112,6 +112,7 @@ func TestStandalone(t *testing.T) {
 		eventually(t, "the new autoscaler has the floor", time.Minute, seven)
 		t.Logf("FIGURE standalone: the floor is back %.0f s after the autoscaler was replaced", time.Since(now).Seconds())
 	})
+	r.helm(t, "test", r.name, "--timeout=3m")
 	r.helm(t, "uninstall", r.name, "--wait", "--timeout=5m")
 	eventually(t, "every spec is the user's", 2*time.Minute, func() error {
 		if diff := cmp.Diff(spec, usersOwn(r.specs(t))); diff != "" {

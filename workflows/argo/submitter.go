@@ -63,7 +63,9 @@ type Config struct {
 	Namespace string
 	// Name is the name of the installation. Its WorkflowTemplates are named
 	// Name-pipeline. The default is self-scaling.
-	Name      string
+	Name string
+	// Labels are further labels of the Workflows, such as the instance ID of Argo's controller.
+	Labels    map[string]string
 	Pipelines []workflows.Pipeline
 	Logger    *slog.Logger // the default discards everything
 }
@@ -148,7 +150,7 @@ func (s *Submitter) workflow(p *workflows.Pipeline, q *workflows.Request, parame
 		TypeMeta: metav1.TypeMeta{APIVersion: Workflows.GroupVersion().String(), Kind: "Workflow"},
 		ObjectMeta: metav1.ObjectMeta{
 			Name: WorkflowName(q.RunID), Namespace: s.config.Namespace,
-			Labels:      map[string]string{LabelPartOf: partOf, LabelInstance: s.config.Name, LabelComponent: "workflows", LabelPipeline: p.Name},
+			Labels:      labels.Merge(s.config.Labels, labels.Set{LabelPartOf: partOf, LabelInstance: s.config.Name, LabelComponent: "workflows", LabelPipeline: p.Name}),
 			Annotations: map[string]string{annotationSubmitted: time.Now().UTC().Format(time.RFC3339Nano)},
 		},
 		Spec: wfv1.WorkflowSpec{

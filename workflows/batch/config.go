@@ -58,6 +58,9 @@ type Config struct {
 	ImagePullSecrets []corev1.LocalObjectReference
 	NodeSelector     map[string]string
 	Tolerations      []corev1.Toleration
+	PodAnnotations   map[string]string
+	// PodSecurityContext replaces the default, which has the user and the group 65532.
+	PodSecurityContext *corev1.PodSecurityContext
 
 	// Parallelism limits the pods of one fan-out that run at once. The default is 4.
 	Parallelism int32

@@ -104,11 +104,14 @@ func (c *Config) job(owner *corev1.ConfigMap, p *workflows.Pipeline, s *workflow
 			},
 		}},
 	}
+	if c.PodSecurityContext != nil {
+		pod.SecurityContext = c.PodSecurityContext
+	}
 	if program.Timeout > 0 {
 		pod.ActiveDeadlineSeconds = ptr.To(int64(program.Timeout / time.Second))
 	}
 	retries, fail := ptr.To(int32(max(s.Attempts, 1)-1)), batchv1.PodFailurePolicyActionFailJob
-	spec := batchv1.JobSpec{Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: pod}}
+	spec := batchv1.JobSpec{Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels, Annotations: c.PodAnnotations}, Spec: pod}}
 	if s.FanOut == "" {
 		spec.BackoffLimit = retries
 	} else {

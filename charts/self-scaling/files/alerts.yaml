@@ -18,6 +18,14 @@ groups:
           summary: The store does not answer, or does not honour conditional writes
           description: Nothing is lost, and runs are tried again. Floors expire, and the HPA scales reactively until the store is back.
           runbook_url: {{ $runbook }}#selfscalingstorefails
+      - alert: SelfScalingVolumeAlmostFull
+        expr: selfscaling_store_volume_bytes{part="free"} < ignoring (part) clamp_max(selfscaling_store_volume_bytes{part="all"} / 5, 2 * 1024 ^ 3)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The volume of the store is almost full
+          description: On a full volume there are no new floors, and the HPA scales reactively.
+          runbook_url: {{ $runbook }}#selfscalingvolumealmostfull
       - alert: SelfScalingUsageMissing
         expr: time() - max(selfscaling_samples_until_timestamp_seconds) > 3600
         for: 5m

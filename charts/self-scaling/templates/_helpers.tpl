@@ -135,6 +135,7 @@ app.kubernetes.io/part-of=self-scaling,app.kubernetes.io/instance={{ include "se
 {{- end }}
 {{- if eq $program "standalone" }}
 - --data=/var/lib/self-scaling
+- {{ printf "--retention=%s" (toJson $root.Values.retention) | quote }}
 - --listen=:8080
 - --metrics-listen=:9090
 {{- if $root.Values.api.keda.enabled }}
@@ -339,9 +340,13 @@ secret:
 {{/* What the Pod Security Standard restricted asks for. */}}
 {{- define "self-scaling.podSecurityContext" -}}
 runAsNonRoot: true
-runAsUser: 65532
-runAsGroup: 65532
-fsGroup: 65532
+{{- /* OpenShift gives each namespace its own ids, and refuses others. */}}
+{{- $openShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- range $key, $id := get .Values "podSecurityContext" | default dict }}
+{{- if not (or (kindIs "invalid" $id) (and $openShift (eq (int64 $id) 65532))) }}
+{{ $key }}: {{ int64 $id }}
+{{- end }}
+{{- end }}
 seccompProfile:
   type: RuntimeDefault
 {{- end -}}
@@ -351,6 +356,26 @@ allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true
 capabilities:
   drop: [ALL]
+{{- end -}}
+
+{{- define "self-scaling.podAnnotations" -}}
+{{- with .Values.podAnnotations -}}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end -}}
+{{- end -}}
+
+{{/* The label by which a controller of Argo with an instanceID knows its objects. */}}
+{{- define "self-scaling.argoLabels" -}}
+{{- with .Values.workflows.instanceID }}workflows.argoproj.io/controller-instanceid: {{ quote . }}{{ end -}}
+{{- end -}}
+
+{{/* The program of a hook that talks to the API server only. */}}
+{{- define "self-scaling.hookProgram" -}}
+{{- $standalone := eq .Values.mode "standalone" -}}
+image: {{ include "self-scaling.image" (list . (ternary "standalone" "controller" $standalone)) }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+command: {{ ternary "[/bin/selfscale, hook]" "[/bin/controller]" $standalone }}
 {{- end -}}
 
 {{/* Rules that values.schema.json cannot hold. */}}

@@ -20,6 +20,7 @@ name: {{ include "self-scaling.fullname" . }}
 engine: {{ .Values.engine }}
 labels:
   {{- include "self-scaling.labels" . | nindent 2 }}
+  {{- with include "self-scaling.argoLabels" . }}{{ . | nindent 2 }}{{ end }}
 schedules:
   timezone: {{ .Values.schedules.timezone }}
   {{- include "self-scaling.schedules" . | nindent 2 }}
@@ -62,6 +63,9 @@ volumeMounts:
 {{- with include "self-scaling.imagePullSecrets" . }}
 {{- . | nindent 0 }}
 {{- end }}
+podAnnotations: {{ toJson .Values.podAnnotations }}
+podSecurityContext:
+  {{- include "self-scaling.podSecurityContext" . | nindent 2 }}
 nodeSelector: {{ toJson .Values.workflows.nodeSelector }}
 tolerations: {{ toJson .Values.workflows.tolerations }}
 {{- end }}

@@ -31,7 +31,7 @@ spec:
         {{- include "self-scaling.labels" $ | nindent 8 }}
         {{- include "self-scaling.selectorLabels" (list $ $program) | nindent 8 }}
       annotations:
-        kubectl.kubernetes.io/default-container: {{ $program }}
+        {{- toYaml (merge (dict "kubectl.kubernetes.io/default-container" $program) $.Values.podAnnotations) | nindent 8 }}
     spec:
       serviceAccountName: {{ include "self-scaling.serviceAccountName" (list $ $program) }}
       enableServiceLinks: false

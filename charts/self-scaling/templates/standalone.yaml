@@ -16,6 +16,7 @@ spec:
       labels:
         {{- include "self-scaling.labels" . | nindent 8 }}
         {{- include "self-scaling.selectorLabels" (list . "standalone") | nindent 8 }}
+      {{- include "self-scaling.podAnnotations" . | nindent 6 }}
     spec:
       serviceAccountName: {{ include "self-scaling.serviceAccountName" (list . "standalone") }}
       enableServiceLinks: false

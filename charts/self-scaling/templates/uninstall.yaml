@@ -3,23 +3,27 @@
 release is deleted, so that a failure leaves the release as it was; and once more after, when
 nobody is left with the right to write a floor or to start a run: then it first removes what
 the programs have made by themselves, and takes the floors back that a run under way has
-written meanwhile. All that it needs is made for it and goes with it. */}}
-{{- $policy := dict "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
-{{- $hook := merge (dict "helm.sh/hook" "pre-delete,post-delete") $policy }}
-{{- $after := merge (dict "helm.sh/hook" "post-delete") $policy }}
-{{- if not .Values.restore.serviceAccount.name }}
+written meanwhile. All that it needs is made for it and goes with it. Each hook has objects of
+its own, because Argo CD before 3.3.3 skips one that belongs to two. */}}
+{{- range $when, $job := dict "pre-delete" "restore" "post-delete" "remove" }}
+{{- $hook := dict "helm.sh/hook" $when "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- /* An administrator's own Roles are bound to one account. */}}
+{{- $shared := not $.Values.rbac.create }}
+{{- $account := $.Values.restore.serviceAccount.name | default (printf "%s-%s" (include "self-scaling.fullname" $) (ternary "restore" $job $shared)) }}
+{{- if not (or $.Values.restore.serviceAccount.name (and $shared (eq $job "remove"))) }}
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "self-scaling.metadata" (list . "restore") | nindent 2 }}
+  {{- include "self-scaling.metadata" (list $ "restore" $account) | nindent 2 }}
   annotations:
-    {{- toYaml (merge (dict "helm.sh/hook-weight" "-10") $hook .Values.restore.serviceAccount.annotations) | nindent 4 }}
+    {{- toYaml (merge (dict "helm.sh/hook-weight" "-10" "helm.sh/hook" (ternary "pre-delete,post-delete" $when $shared)) $hook $.Values.restore.serviceAccount.annotations) | nindent 4 }}
 automountServiceAccountToken: true
 {{- end }}
-{{- if .Values.rbac.create }}
-{{- range $namespace := .Values.watchNamespaces | default (list "") }}
+{{- if $.Values.rbac.create }}
+{{- range $namespace := $.Values.watchNamespaces | default (list "") }}
 {{- $kind := ternary "Role" "ClusterRole" (ne $namespace "") }}
-{{- $name := include "self-scaling.grant" (list $ "restore") }}
+{{- $name := include "self-scaling.grant" (list $ $job) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}
@@ -54,44 +58,43 @@ roleRef:
   name: {{ $name }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "self-scaling.serviceAccountName" (list $ "restore") }}
+    name: {{ $account }}
     namespace: {{ $.Release.Namespace }}
 {{- end }}
-{{- if eq .Values.mode "cluster" }}
+{{- if and (eq $job "remove") (eq $.Values.mode "cluster") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "self-scaling.metadata" (list . "restore" (printf "%s-restore-own" (include "self-scaling.fullname" .))) | nindent 2 }}
+  {{- include "self-scaling.metadata" (list $ "restore" (printf "%s-restore-own" (include "self-scaling.fullname" $))) | nindent 2 }}
   annotations:
-    {{- toYaml (merge (dict "helm.sh/hook-weight" "-10") $after) | nindent 4 }}
+    {{- toYaml (merge (dict "helm.sh/hook-weight" "-10") $hook) | nindent 4 }}
 rules:
-{{- include "self-scaling.own.remove" . | indent 2 }}
+{{- include "self-scaling.own.remove" $ | indent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "self-scaling.metadata" (list . "restore" (printf "%s-restore-own" (include "self-scaling.fullname" .))) | nindent 2 }}
+  {{- include "self-scaling.metadata" (list $ "restore" (printf "%s-restore-own" (include "self-scaling.fullname" $))) | nindent 2 }}
   annotations:
-    {{- toYaml (merge (dict "helm.sh/hook-weight" "-9") $after) | nindent 4 }}
+    {{- toYaml (merge (dict "helm.sh/hook-weight" "-9") $hook) | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: {{ include "self-scaling.fullname" . }}-restore-own
+  name: {{ include "self-scaling.fullname" $ }}-restore-own
 subjects:
   - kind: ServiceAccount
-    name: {{ include "self-scaling.serviceAccountName" (list . "restore") }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ $account }}
+    namespace: {{ $.Release.Namespace }}
 {{- end }}
 {{- end }}
-{{- range $hooks, $job := dict "pre-delete" "restore" "post-delete" "remove" }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
   {{- include "self-scaling.metadata" (list $ "restore" (printf "%s-%s" (include "self-scaling.fullname" $) $job)) | nindent 2 }}
   annotations:
-    {{- toYaml (merge (dict "helm.sh/hook" $hooks "helm.sh/hook-weight" "0") $policy) | nindent 4 }}
+    {{- toYaml (merge (dict "helm.sh/hook-weight" "0") $hook) | nindent 4 }}
 spec:
   activeDeadlineSeconds: {{ $.Values.restore.activeDeadlineSeconds | int64 }}
   backoffLimit: 4
@@ -108,10 +111,12 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "self-scaling.labels" $ | nindent 8 }}
+        {{- /* A sidecar would keep the Job from ending. */}}
+        {{- toYaml (set (include "self-scaling.labels" $ | fromYaml) "sidecar.istio.io/inject" "false") | nindent 8 }}
         {{- include "self-scaling.selectorLabels" (list $ "restore") | nindent 8 }}
+      {{- include "self-scaling.podAnnotations" $ | nindent 6 }}
     spec:
-      serviceAccountName: {{ include "self-scaling.serviceAccountName" (list $ "restore") }}
+      serviceAccountName: {{ $account }}
       enableServiceLinks: false
       restartPolicy: Never
       {{- include "self-scaling.imagePullSecrets" $ | nindent 6 }}
@@ -119,10 +124,8 @@ spec:
         {{- include "self-scaling.podSecurityContext" $ | nindent 8 }}
       containers:
         - name: restore
-          image: {{ include "self-scaling.image" (list $ "controller") }}
-          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          {{- include "self-scaling.hookProgram" $ | nindent 10 }}
           terminationMessagePolicy: FallbackToLogsOnError
-          command: [/bin/controller]
           args:
             - restore
             {{- include "self-scaling.scopeArgs" $ | nindent 12 }}

@@ -8,7 +8,7 @@ Argo replaces what is still in double braces after Helm. */}}
 {{- if eq (include "self-scaling.argo" .) "true" }}
 {{- range $p := .Files.Get "files/pipelines.yaml" | fromYamlArray }}
 {{- $name := printf "%s-%s" (include "self-scaling.fullname" $) $p.name }}
-{{- $metadata := include "self-scaling.metadata" (list $ "workflows" $name (dict "self-scaling.github.io/pipeline" $p.name)) }}
+{{- $metadata := include "self-scaling.metadata" (list $ "workflows" $name (set (include "self-scaling.argoLabels" $ | fromYaml) "self-scaling.github.io/pipeline" $p.name)) }}
 {{- $labels := ($metadata | fromYaml).labels }}
 {{- /* Without a title, the lists of Argo show the name of a run. */}}
 {{- $texts := dict "workflows.argoproj.io/description" $p.description }}
@@ -77,6 +77,7 @@ spec:
     annotations:
       {{- toYaml $texts | nindent 6 }}
   podMetadata:
+    {{- include "self-scaling.podAnnotations" $ | nindent 4 }}
     labels:
       {{- toYaml $labels | nindent 6 }}
   serviceAccountName: {{ include "self-scaling.serviceAccountName" (list $ "workflows") }}

@@ -51,7 +51,7 @@ func New(o Options) (*Engine, error) {
 	e := &Engine{opts: o, announced: map[types.UID]bool{}}
 	i := o.Installation
 	if i.Engine == installation.Argo {
-		s, err := argo.New(argo.Config{Client: o.Client.Dynamic, Namespace: o.Namespace, Name: i.Name, Pipelines: workflows.Pipelines(), Logger: o.Log})
+		s, err := argo.New(argo.Config{Client: o.Client.Dynamic, Namespace: o.Namespace, Name: i.Name, Labels: i.Labels, Pipelines: workflows.Pipelines(), Logger: o.Log})
 		e.Submitter = s
 		return e, err
 	}
@@ -84,6 +84,7 @@ func New(o Options) (*Engine, error) {
 			return record.Write(ctx, store, o.Version, r)
 		},
 		Volumes: i.Volumes, VolumeMounts: i.VolumeMounts, ImagePullSecrets: i.ImagePullSecrets,
+		PodAnnotations: i.PodAnnotations, PodSecurityContext: i.PodSecurityContext,
 		NodeSelector: i.NodeSelector, Tolerations: i.Tolerations, Parallelism: i.Parallelism, Logger: o.Log,
 	})
 	e.Submitter, e.batch = s, s

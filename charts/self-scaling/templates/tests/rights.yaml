@@ -1,6 +1,6 @@
-{{- if and .Values.tests.enabled (eq .Values.mode "cluster") }}
+{{- if .Values.tests.enabled }}
 {{- $grants := include "self-scaling.grants" . | fromYaml }}
-{{- range $program := list "api" "collector" "controller" "inference" }}
+{{- range $program := list "api" "collector" "controller" "inference" "standalone" }}
 {{- $watched := get $grants.watched $program | default list }}
 {{- $own := get $grants.own $program | default list }}
 {{- if or $watched $own }}
@@ -10,11 +10,12 @@
 apiVersion: v1
 kind: Pod
 metadata:
-  {{- include "self-scaling.metadata" (list $ "test" (printf "%s-test-%s" (include "self-scaling.fullname" $) $program)) | nindent 2 }}
+  {{- include "self-scaling.metadata" (list $ "test" (printf "%s-test-%s" (include "self-scaling.fullname" $) $program) (dict "sidecar.istio.io/inject" "false")) | nindent 2 }}
   annotations:
+    {{- with $.Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
     helm.sh/hook: test
-    # They stay for helm test --logs.
-    helm.sh/hook-delete-policy: before-hook-creation
+    # They stay for helm test --logs where an uninstall removes them.
+    helm.sh/hook-delete-policy: before-hook-creation{{ if eq $program "standalone" }},hook-succeeded{{ end }}
 spec:
   serviceAccountName: {{ include "self-scaling.serviceAccountName" (list $ $program) }}
   enableServiceLinks: false
@@ -25,9 +26,7 @@ spec:
     {{- include "self-scaling.podSecurityContext" $ | nindent 4 }}
   containers:
     - name: rights
-      image: {{ include "self-scaling.image" (list $ "controller") }}
-      imagePullPolicy: {{ $.Values.image.pullPolicy }}
-      command: [/bin/controller]
+      {{- include "self-scaling.hookProgram" $ | nindent 6 }}
       args:
         - check
         {{- $rules := list }}

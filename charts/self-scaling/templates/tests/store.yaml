@@ -6,6 +6,7 @@ kind: Pod
 metadata:
   {{- include "self-scaling.metadata" (list . "test" (printf "%s-test-store" (include "self-scaling.fullname" .))) | nindent 2 }}
   annotations:
+    {{- with $.Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
     helm.sh/hook: test
     # They stay for helm test --logs.
     helm.sh/hook-delete-policy: before-hook-creation

@@ -14,6 +14,8 @@ type ServeOptions struct {
 	// Data is a folder or the URL of a store. In a demonstration, "" means a
 	// store in memory.
 	Data string
+	// Retention is YAML with the keys of the chart's value of that name.
+	Retention string
 	// The addresses to listen at. MetricsListen and KEDAListen may be "".
 	Listen, MetricsListen, KEDAListen string
 	// Demo simulates the cluster. Speed is the speed of its clock.
@@ -95,6 +97,7 @@ OpenTelemetry.`,
 	flags.BoolVar(&o.Demo, "demo", false, "simulate the cluster")
 	flags.Float64Var(&o.Speed, "speed", 300, "speed of the clock of --demo; 300 is 5 minutes a second")
 	flags.StringVar(&o.Data, "data", "", "folder for all data, or URL of a store; --demo takes a folder only, and keeps no data without one")
+	flags.StringVar(&o.Retention, "retention", "", "how long data is kept: `YAML` with the keys of the chart's retention, such as '{decisions: 2160h}'")
 	flags.StringVar(&o.Listen, "listen", "127.0.0.1:8080", "`address` of the API and the page")
 	flags.StringVar(&o.MetricsListen, "metrics-listen", "", "`address` of the Prometheus metrics (default: none)")
 	flags.StringVar(&o.KEDAListen, "keda-listen", "", "`address` for external triggers of KEDA, which need no token (default: none)")

@@ -34,7 +34,6 @@ import (
 	"github.com/self-scaling/self-scaling/jobs/inference"
 	"github.com/self-scaling/self-scaling/jobs/trainer"
 	"github.com/self-scaling/self-scaling/schemas"
-	"github.com/self-scaling/self-scaling/store/artifact"
 )
 
 // clusterWorld returns the environment for a Kubernetes cluster.
@@ -72,7 +71,6 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		inference: deciding(client, scope, namespace, calendars),
 		calendars: calendars,
 		backfill:  o.Backfill,
-		retention: artifact.DefaultSweepOptions(),
 		notify:    events.Notify,
 	}
 	if o.Auth == cli.AuthKubernetes {
@@ -110,7 +108,7 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		}
 	}
 	w.collector = func(backfill time.Duration) jobs.Func {
-		return collector.New(source, collector.Options{Backfill: backfill})
+		return collector.New(source, collector.Options{Backfill: backfill, ByDay: o.Prometheus.Server != ""})
 	}
 	return w, nil
 }

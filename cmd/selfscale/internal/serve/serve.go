@@ -67,6 +67,7 @@ type world struct {
 	access *access.Cache
 	// retention configures what the store keeps.
 	retention artifact.SweepOptions
+	sweeps    *controller.Retention // nil if nothing is deleted unasked
 	notify    func(controller.Notice)
 	// run runs the environment until ctx ends. It is optional.
 	run func(ctx context.Context) error
@@ -140,7 +141,7 @@ func openStore(ctx context.Context, o cli.ServeOptions, c clock.Clock, log *slog
 	if err != nil {
 		return nil, err
 	}
-	return artifact.Open(ctx, location, stores.Drivers, options)
+	return openEvenIfFull(ctx, location, options)
 }
 
 // server has all parts of the process.
@@ -175,8 +176,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 	if err != nil {
 		return s, err
 	}
-	nightly, err := schedule.Parse([]string{"30 2 * * *"}, "")
-	if err != nil {
+	if err := w.retain(o.Retention); err != nil {
 		return s, err
 	}
 	counts := controller.NewMetrics(0)
@@ -184,7 +184,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 		Cluster: w.cluster, Changed: w.changed, Usage: w.usage, Measured: w.measured, Runs: s.pipelines.Submitter(), Pipelines: workflows.Pipelines(),
 		Store:     func(context.Context) (*artifact.Store, error) { return store, nil },
 		Plans:     plans,
-		Retention: &controller.Retention{SweepOptions: w.retention, Schedule: nightly},
+		Retention: w.sweeps,
 		Backfill:  w.backfill, Notify: w.notify, Metrics: counts, Version: version, Clock: w.clock, Logger: log,
 	})
 	if err != nil {
@@ -298,6 +298,7 @@ func (s *server) run(ctx context.Context, c cli.Console, tracer *tracing.Tracer)
 	}
 	group.Go(func() error { s.controller.Run(ctx); return nil })
 	group.Go(func() error { s.api.Run(ctx); return nil })
+	group.Go(func() error { s.watchVolume(ctx); return nil })
 	if s.world.run != nil {
 		group.Go(func() error { return s.world.run(ctx) })
 	}

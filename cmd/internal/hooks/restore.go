@@ -1,4 +1,4 @@
-package main
+package hooks
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/self-scaling/self-scaling/cmd/internal/clusterflags"
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
@@ -16,7 +17,7 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-const restoreHelp = `controller restore: release every floor, as an uninstall does
+const restoreHelp = ` restore: release every floor, as an uninstall does
 
 Restores the user's own minimum in every autoscaler, and deletes the autoscalers that
 self-scaling made. Their workloads keep the number of replicas that they have. The status
@@ -32,19 +33,26 @@ any case.
 Flags:
 `
 
-func restore(ctx context.Context, args []string, stdout, stderr io.Writer) error {
-	var c common
+// Restore is the command restore of a program.
+func Restore(ctx context.Context, program, version string, args []string, stdout, stderr io.Writer) error {
+	var c struct {
+		scope   clusterflags.Flags
+		log     command.Log
+		version bool
+	}
 	var installation string
 	timeout := 4 * time.Minute
 	flags := flag.NewFlagSet("restore", flag.ContinueOnError)
-	c.register(flags)
+	c.scope.Register(flags)
+	c.log.Register(flags)
+	flags.BoolVar(&c.version, "version", false, "print the version and end")
 	flags.StringVar(&installation, "remove", "", "`name` of the installation in -namespace whose runs, Lease and pods of tests are deleted as well")
 	flags.DurationVar(&timeout, "timeout", timeout, "when to give up")
-	if err := command.Parse(flags, restoreHelp, args, stdout); err != nil {
+	if err := command.Parse(flags, program+restoreHelp, args, stdout); err != nil {
 		return err
 	}
 	if c.version {
-		_, err := fmt.Fprintln(stdout, "controller", programVersion())
+		_, err := fmt.Fprintln(stdout, program, version)
 		return err
 	}
 	log, err := c.log.Open(stderr)
@@ -72,7 +80,7 @@ func restore(ctx context.Context, args []string, stdout, stderr io.Writer) error
 	defer cancel()
 	var left error
 	if installation != "" { // first, because a run that goes on writes floors
-		left = remove(ctx, client, c.scope.Namespace, installation, timeout/2, stdout)
+		left = remove(ctx, client, program, c.scope.Namespace, installation, timeout/2, stdout)
 	}
 	n := 0
 	err = again(ctx, log, func() error {
@@ -86,19 +94,19 @@ func restore(ctx context.Context, args []string, stdout, stderr io.Writer) error
 	if err := uninstall.Forget(ctx, client, scope.Namespaces...); err != nil { // which must not stop an uninstall
 		log.Warn("some policies still show the released floors", "error", err)
 	}
-	_, err = fmt.Fprintf(stdout, "controller: %d floors were given back\n", n)
+	_, err = fmt.Fprintf(stdout, "%s: %d floors were given back\n", program, n)
 	return errors.Join(left, err)
 }
 
 // remove deletes what an installation has made, within a limit.
-func remove(ctx context.Context, client *cluster.Client, namespace, installation string, limit time.Duration, stdout io.Writer) error {
+func remove(ctx context.Context, client *cluster.Client, program, namespace, installation string, limit time.Duration, stdout io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	n, err := uninstall.Remove(ctx, client, namespace, installation)
 	if err != nil {
 		return fmt.Errorf("%d objects were removed, but not all: %w", n, err)
 	}
-	_, err = fmt.Fprintf(stdout, "controller: %d objects were removed\n", n)
+	_, err = fmt.Fprintf(stdout, "%s: %d objects were removed\n", program, n)
 	return err
 }
 

@@ -1,4 +1,4 @@
-package main
+package hooks
 
 import (
 	"context"
@@ -14,27 +14,28 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-const checkHelp = `controller check: compare the account's permissions with those it needs
+const checkHelp = `%[1]s check: compare the account's permissions with those it needs
 
 Asks the API server whether the account has the permissions that -grant lists, and
 whether the cluster has their resources. The test of the chart runs it as the account
 of each program.
 
 Example:
-  controller check -grant 'scaling=[{"apiGroups":["argoproj.io"],"resources":["workflows"],"verbs":["create"]}]'
+  %[1]s check -grant 'scaling=[{"apiGroups":["argoproj.io"],"resources":["workflows"],"verbs":["create"]}]'
 
 Flags:
 `
 
-func check(ctx context.Context, args []string, stdout io.Writer) error {
+// Check is the command check of a program.
+func Check(ctx context.Context, program string, args []string, stdout io.Writer) error {
 	var grants []permissions.Grant
-	flags := flag.NewFlagSet("controller check", flag.ContinueOnError)
+	flags := flag.NewFlagSet("check", flag.ContinueOnError)
 	flags.Func("grant", "`namespace=rules` to ask about: the rules of a Role, in JSON; without a namespace, in all of them. May be repeated", func(text string) error {
 		g, err := permissions.Parse(text)
 		grants = append(grants, g)
 		return err
 	})
-	if err := command.Parse(flags, checkHelp, args, stdout); err != nil {
+	if err := command.Parse(flags, fmt.Sprintf(checkHelp, program), args, stdout); err != nil {
 		return err
 	}
 	if len(grants) == 0 {
@@ -63,6 +64,6 @@ func check(ctx context.Context, args []string, stdout io.Writer) error {
 	if len(wrong) > 0 {
 		return schemas.Errorf(schemas.CodeInvalidConfig, "%s", strings.Join(wrong, "; "))
 	}
-	fmt.Fprintf(stdout, "controller check: all %d rights are there\n", r.Checked)
+	fmt.Fprintf(stdout, "%s check: all %d rights are there\n", program, r.Checked)
 	return nil
 }
