@@ -489,7 +489,7 @@ func TestWhatCannotBeWrittenIsTold(t *testing.T) {
 	// the same.
 	in.server.Fail = func(method, path string) *apierrors.StatusError {
 		if method == http.MethodPatch && strings.HasSuffix(path, "/api") {
-			return apierrors.NewForbidden(schema.GroupResource{Group: "autoscaling", Resource: "horizontalpodautoscalers"}, "api", errors.New("a rule is against it"))
+			return apierrors.NewForbidden(schema.GroupResource{Group: "autoscaling", Resource: "horizontalpodautoscalers"}, "api", errors.New(`User "inference" cannot patch resource "horizontalpodautoscalers"`))
 		}
 		return nil
 	}

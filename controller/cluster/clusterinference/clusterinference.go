@@ -6,7 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/self-scaling/self-scaling/autoscaler"
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
@@ -78,15 +81,19 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 		return autoscaler.New(p, 0, trained, runtime.Options{Plugins: own})
 	}
 	var refused []error
+	frozen := 0
 	c.Done = func(set forecasts.Set, results []runtime.Result) {
 		if o.Inference.Done != nil {
 			o.Inference.Done(set, results)
 		}
-		refused = forbidden(results)
+		refused, frozen = forbidden(results)
 	}
 	err = inference.New(c)(ctx, env)
 	if ctx.Err() != nil {
 		return err
+	}
+	if frozen == 1 && byRule(err) { // it was the only floor to write
+		err = nil
 	}
 	if err == nil && len(refused) > 0 {
 		// The other floors are written, but somebody has to solve this problem.
@@ -99,16 +106,31 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	return err
 }
 
-// forbidden returns the errors of decisions that the cluster refused.
-func forbidden(results []runtime.Result) []error {
-	var out []error
+// forbidden returns the errors of decisions for which a permission is missing, and the number of
+// those that a rule has refused.
+func forbidden(results []runtime.Result) (denied []error, frozen int) {
 	for i := range results {
-		if err := results[i].Status.Err(); cluster.IsForbidden(err) {
-			out = append(out, err)
+		if err := results[i].Status.Err(); byRule(err) {
+			frozen++
+		} else if cluster.IsForbidden(err) {
+			denied = append(denied, err)
 		}
 	}
-	return out
+	return denied, frozen
 }
+
+// byRule reports whether admission rules are the only cause of an error, such as a change freeze.
+// That concerns single autoscalers, whose decisions tell of it, and fails no run.
+func byRule(err error) bool {
+	var joined interface{ Unwrap() []error }
+	if errors.As(err, &joined) {
+		return !slices.ContainsFunc(joined.Unwrap(), func(err error) bool { return !byRule(err) })
+	}
+	return apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsForbidden(err) && !unauthorized.MatchString(err.Error())
+}
+
+// unauthorized matches the words with which an API server tells of a missing permission.
+var unauthorized = regexp.MustCompile(`cannot \w+ resource`)
 
 // giveBack releases the floors that have expired, or for which why has a reason.
 func (o Options) giveBack(ctx context.Context, env jobs.Env, events *bind.Events, why bind.GiveBack) error {
@@ -119,7 +141,9 @@ func (o Options) giveBack(ctx context.Context, env jobs.Env, events *bind.Events
 			events.GivenBack(b)
 		}
 	}
-	if err != nil {
+	if byRule(err) {
+		env.Log.WarnContext(ctx, "not all floors could be given back", "error", err.Error())
+	} else if err != nil {
 		return fmt.Errorf("give floors back: %w", err)
 	}
 	return nil

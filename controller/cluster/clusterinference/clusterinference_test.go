@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clocktesting "k8s.io/utils/clock/testing"
 
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/autoscaler/plugins"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterinference"
@@ -96,7 +97,7 @@ func (in *installation) measure(from schemas.UsageSource) {
 	}
 }
 
-func (in *installation) decide(at time.Time) error {
+func (in *installation) decide(at time.Time, own ...framework.Plugin) error {
 	in.t.Helper()
 	client, err := cluster.NewClient(in.server.Config())
 	if err != nil {
@@ -107,7 +108,7 @@ func (in *installation) decide(at time.Time) error {
 		in.t.Fatal(err)
 	}
 	profile.Name = cmp.Or(in.profile, profile.Name)
-	return clusterinference.New(clusterinference.Options{Client: client, Profile: profile, Named: plugins.Profile})(in.t.Context(), in.env("infer-"+at.Format("1504"), at))
+	return clusterinference.New(clusterinference.Options{Client: client, Profile: profile, Named: plugins.Profile, Own: own})(in.t.Context(), in.env("infer-"+at.Format("1504"), at))
 }
 
 // wantFloors compares the minReplicas of the users' autoscalers.
@@ -275,7 +276,7 @@ func TestAFloorThatIsRefusedIsAnErrorAndTheOthersAreWritten(t *testing.T) {
 	in.measure(steady{})
 	in.server.Fail = func(method, path string) *apierrors.StatusError {
 		if method == http.MethodPatch && strings.HasSuffix(path, "/api") {
-			return apierrors.NewForbidden(schema.GroupResource{Resource: "horizontalpodautoscalers"}, "api", errors.New("a rule is against it"))
+			return apierrors.NewForbidden(schema.GroupResource{Resource: "horizontalpodautoscalers"}, "api", errors.New(`User "inference" cannot patch resource "horizontalpodautoscalers"`))
 		}
 		return nil
 	}
