@@ -16,7 +16,7 @@
 //	                            its time has come. It needs only the cluster, and works while
 //	                            Argo and the store do not.
 //	live         after each     computes and writes the floors that the usage of the last minutes
-//	             reading        asks for, see package live
+//	             reading        asks for, and looks for pods at a ceiling, see package live
 //	components   every minute,  creates a policy for each new service; updates the status of
 //	             and soon after policies; finds components that were switched on
 //	             a change
@@ -43,6 +43,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/utils/clock"
@@ -118,6 +119,7 @@ type Controller struct {
 	balanced time.Time
 	// followers belong to the task live.
 	followers map[schemas.ComponentID]*follower
+	plateaus  atomic.Pointer[map[schemas.ComponentID]plateau] // from its last turn
 
 	mu    sync.Mutex
 	facts facts // from the last turn of the task store

@@ -3,6 +3,7 @@ package controller
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -13,7 +14,9 @@ const trusted = 5 * time.Minute
 
 // guard is the turn that releases and moves floors. It needs only the cluster.
 func (c *Controller) guard(ctx context.Context, now time.Time) (next time.Time, err error) {
-	reconciled, err := c.config.Cluster.ReconcileFloors(ctx, now, c.mayHold(now))
+	may, flat := c.mayHold(now), func(id schemas.ComponentID) bool { return c.flat(id, now) }
+	reconciled, err := c.config.Cluster.ReconcileFloors(ctx, now, func(id schemas.ComponentID) bool { return may(id) && !flat(id) })
+	reconciled.Released = slices.DeleteFunc(reconciled.Released, flat) // these have a notice of their own
 	for _, x := range []struct {
 		cause, reason, message string
 		warning                bool

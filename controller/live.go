@@ -34,6 +34,7 @@ func (c *Controller) live(ctx context.Context, now time.Time) error {
 	if !f.known {
 		return nil // the floors of the controller before stay for now
 	}
+	c.findPlateaus(f.decisions, now)
 	followers := map[schemas.ComponentID]*follower{}
 	floors := map[schemas.ComponentID]schemas.LiveFloor{}
 	blind := 0

@@ -95,7 +95,7 @@ func NewMetrics(limit int) *Metrics {
 	m.samplesUntil = gauge("samples_until_timestamp_seconds", "End of the newest bucket that was measured.")
 	m.drifting = gauge("components_drifting", "Components whose forecasts are worse than the same time of the day before.")
 
-	m.shortMinutes = gauge("today_short_minutes", "Minutes of the running UTC day in which a component used more than its Ready pods request, by mode and way of scaling: self-scaling or alone, which is the autoscaler without it. One of the two has happened, and the other is a replay.", "mode", "scaling")
+	m.shortMinutes = gauge("today_short_minutes", "Minutes of the running UTC day in which a component needed more than its Ready pods serve, by mode and way of scaling: self-scaling or alone, which is the autoscaler without it. One of the two has happened, and the other is a replay.", "mode", "scaling")
 	m.replicaHours = gauge("today_replica_hours", "Hours of all pods on the running UTC day, by mode and way of scaling as in selfscaling_today_short_minutes.", "mode", "scaling")
 
 	m.sweptObjects = counter("store_swept_objects_total", "Objects that were deleted from the store because it no longer keeps them.").WithLabelValues()

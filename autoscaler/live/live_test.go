@@ -54,6 +54,16 @@ func TestAFloorIsAheadOfARiseAndHoldsUntilItsPodsHaveServed(t *testing.T) {
 	}
 }
 
+func TestAFloorThatHoldsFollowsALoweredLimit(t *testing.T) {
+	l, readings := week(.05, 300)
+	var f live.Follower
+	f.Follow(l, lead, readings, noon)
+	l.MaxReplicas = 4
+	if got := f.Follow(l, lead, nil, noon.Add(time.Minute)).Replicas; got != 4 {
+		t.Errorf("the floor is %d, want 4", got)
+	}
+}
+
 func TestBeforeADailyStepTheFloorIsWhatTheStepNeeds(t *testing.T) {
 	day := slices.Concat(slices.Repeat([]float64{20}, 120), slices.Repeat([]float64{1}, 22*60))
 	readings := slices.Repeat(day, 7)[:7*len(day)-1]

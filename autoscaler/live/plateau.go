@@ -6,32 +6,52 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-const (
-	// flat is the share by which the readings of a plateau differ at most.
-	flat = .01
-	// brief is the number of flat readings that are a plateau at the highest usage of their hour.
-	// Below it, twice as many are.
-	brief = 5
-	// escapes is the usage, as a multiple of the target, from which the autoscaler adds pods fast
-	// enough by itself.
-	escapes = 1.25
-)
+// escapes is the usage, as a multiple of the target, from which the autoscaler adds pods fast enough
+// by itself.
+const escapes = 1.25
+
+// flats are the ways to be flat. For some minutes, the readings differ by at most a share, or by a
+// part of what is usual for these pods. A smooth load stays within 1 % for minutes on most days, so
+// the shorter the time, the flatter it must be.
+var flats = [...]struct {
+	minutes        int
+	share, ofUsual float64
+}{{6, .0005, .05}, {10, .003, .2}, {30, .01, .5}}
+
+// roughest is the share by which the readings of any plateau differ at most.
+const roughest = .03
 
 // Plateau reports whether the usage of pods has gone flat under a raised target, and at which share
 // of their request. They may be unable to use more, and the autoscaler then misses what the user's
 // own target would show it. The readings are shares of the request, a minute apart, and an unknown
 // one is NaN.
 func Plateau(p *schemas.Policy, readings []float64) (float64, bool) {
-	level := func(n int) (float64, bool) {
-		if len(readings) < n {
-			return 0, false
+	for _, f := range flats {
+		first := len(readings) - f.minutes
+		if first < 0 {
+			break
 		}
-		low, high := slices.Min(readings[len(readings)-n:]), slices.Max(readings[len(readings)-n:])
-		return high, high <= low*(1+flat) && low > p.CPUUtilization && high < escapes*p.TunedTarget
+		last := readings[first:]
+		if !(slices.Min(last) > p.CPUUtilization && slices.Max(last) < escapes*p.TunedTarget && spread(last) <= roughest) {
+			break
+		}
+		if spread(last) <= max(f.share, f.ofUsual*usual(readings[max(0, len(readings)-60):first])) {
+			return slices.Max(last), true
+		}
 	}
-	high, ok := level(brief)
-	if ok && slices.ContainsFunc(readings[max(0, len(readings)-60):], func(v float64) bool { return v > high*(1+flat) }) {
-		return level(2 * brief)
+	return 0, false
+}
+
+func spread(readings []float64) float64 { return slices.Max(readings)/slices.Min(readings) - 1 }
+
+// usual returns the median spread of five minutes, 0 if it is unknown.
+func usual(readings []float64) float64 {
+	all := []float64{0}
+	for some := range slices.Chunk(readings, 5) {
+		if s := spread(some); s >= 0 && len(some) == 5 {
+			all = append(all, s)
+		}
 	}
-	return high, ok
+	slices.Sort(all)
+	return all[len(all)/2]
 }

@@ -1,0 +1,28 @@
+package usage_test
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+func TestAStartIsNoDemand(t *testing.T) {
+	young := strings.Replace(pod("young", "web", true), "type: Ready,", "type: Ready, lastTransitionTime: '2026-03-09T11:58:00Z',", 1)
+	pods := pod("warm", "web", true) + young + pod("starting", "web", false)
+	for limits, want := range map[string]float64{"": 1, "limits: {cpu: 500m}, ": 1.3} {
+		f := start(t)
+		f.server.Load("k", strings.ReplaceAll(pods, "requests:", limits+"requests:")+metrics("warm", noon, "500m", "1Mi")+metrics("young", noon, "2", "1Mi")+metrics("starting", noon, "3", "1Mi"))
+		if _, err := f.Read(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		id := schemas.ComponentID{Namespace: "default", Service: "shop", Component: "web"}
+		recent, _ := f.Recent(id)
+		for _, got := range []float64{f.samples(t, noon, noon.Add(step))[0].CPU.Max, recent[59], f.RecentUtilization(id)[59]} {
+			if !(math.Abs(got-want) < 1e-9) {
+				t.Errorf("with %q, the demand is %v, want %v", limits, got, want)
+			}
+		}
+	}
+}
