@@ -55,7 +55,7 @@ func addAlone(ctx context.Context, s *samples.Snapshot, c *wire.Component, h *wi
 		scaled = all[0]
 	}
 	cpu := found[0].CPU
-	w, err := workload(c, scaled.Setup(), replay.Usage{Start: start, CPU: cpu, Memory: found[0].Memory, Pods: replay.Counts(scaled.Pods)})
+	w, err := workload(c, scaled.Setup(), replay.Usage{Start: start, CPU: cpu, Memory: found[0].Memory, Pods: replay.Counts(scaled.Pods), Ready: replay.Counts(scaled.Ready)})
 	if err != nil {
 		return nil // the history is whole without it
 	}

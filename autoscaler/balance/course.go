@@ -124,7 +124,7 @@ func (p *Past) describe() (all []stretch, need []float64) {
 	if p.Policy != nil {
 		policy = *p.Policy
 	}
-	usage := replay.Usage{Start: p.Start, CPU: p.CPU, Memory: p.Memory, Pods: replay.Counts(p.Pods)}
+	usage := replay.Usage{Start: p.Start, CPU: p.CPU, Memory: p.Memory, Pods: replay.Counts(p.Pods), Ready: replay.Counts(p.Ready)}
 	need = slices.Repeat([]float64{math.NaN()}, len(p.Pods))
 	for from := 0; from < len(need); {
 		s := stretch{from: from, to: p.end(from)}

@@ -168,6 +168,14 @@ func TestPermits(t *testing.T) {
 	}
 }
 
+func TestLaterFloorsStayWithinTheRoom(t *testing.T) {
+	d := schemas.Decision{MinReplicas: 4, Moves: schemas.Moves{{MinReplicas: 4}, {MinReplicas: 9}}}
+	plugins.Capacity{}.Permit(t.Context(), nil, &framework.Candidate{Target: &framework.Target{CurrentReplicas: 4, CapacityLeft: ptr(int32(2))}}, &d)
+	if got := d.Moves[1].MinReplicas; got != 6 {
+		t.Errorf("the later floor is %d, want 6", got)
+	}
+}
+
 func ptr[T any](v T) *T { return &v }
 
 func TestABudgetIsSpentOnceARun(t *testing.T) {

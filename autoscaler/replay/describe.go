@@ -95,6 +95,8 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 		}
 		if r == schemas.Memory {
 			w.Memory, values = ofWork(&u, target*s.Requests[r])
+		} else {
+			w.IdleCPU, values = withoutIdle(&u, min(target, p.Capacity(r).Share)*s.Requests[r])
 		}
 		w.Requests[r], w.Capacity[r], w.Demand[r] = s.Requests[r], p.Capacity(r), Trace{u.Start, values}
 	}

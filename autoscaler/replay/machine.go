@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -80,8 +81,8 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 	for _, r := range schemas.PodResources() {
 		trace, request := w.Demand[r], w.Requests[r]
 		s := signal{resource: r, values: trace.Values, offset: int(start.Sub(trace.Start) / time.Minute), serves: w.Serves(r), limit: math.Inf(1), exact: thousandths(request)}
-		if r == schemas.CPU && w.CPULimit > 0 {
-			s.limit = w.CPULimit
+		if r == schemas.CPU {
+			s.own, s.limit = w.IdleCPU, cmp.Or(w.CPULimit, s.limit)
 		} else if r == schemas.Memory && w.Memory != nil {
 			s.own = w.Memory.Own
 		}

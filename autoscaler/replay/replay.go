@@ -101,6 +101,8 @@ type Workload struct {
 	Capacity map[schemas.Resource]schemas.Capacity
 	// CPULimit is the most cores that a pod can use, 0 if there is no limit.
 	CPULimit float64
+	// IdleCPU is the cores that a Ready pod uses besides its part of the demand.
+	IdleCPU float64
 	// Memory says what each pod holds besides its part of the demand. Nil means nothing.
 	Memory *schemas.PodMemory
 	// Serving is the number of pods that have really served the demand, where that is known.
@@ -112,6 +114,8 @@ type Workload struct {
 func (w *Workload) Within(r schemas.Resource, share float64) float64 {
 	amount := share * w.Requests[r]
 	switch {
+	case r == schemas.CPU:
+		return max(0, amount-w.IdleCPU)
 	case r != schemas.Memory || w.Memory == nil:
 		return amount
 	case replicas.Blocks(w.Memory, amount):

@@ -101,6 +101,9 @@ func (r *Review) seen(minute int) time.Time {
 func (r *Review) look() []sight {
 	p, w := r.past, &r.past.Workload
 	series, trace := p.Series[schemas.CPU], w.Demand[schemas.CPU]
+	if p.Measured != nil {
+		trace = *p.Measured
+	}
 	out := make([]sight, r.days*minutesADay)
 	var allowed *schemas.Live
 	renew := min(p.each(), 2*series.Step) // a rhythm describes the next hour
@@ -108,7 +111,7 @@ func (r *Review) look() []sight {
 		seen := r.seen(m)
 		if since := seen.Sub(series.Start); since%renew == 0 {
 			past := series.Slice(0, int(since/series.Step))
-			allowed = live.Allow(&past, 0, w.Within(schemas.CPU, p.capacity(schemas.CPU)), w.MaxReplicas)
+			allowed = live.Allow(&past, 0, p.perPod(schemas.CPU, p.capacity(schemas.CPU)), w.MaxReplicas)
 		}
 		if n := int(seen.Sub(trace.Start)/time.Minute) + 1; allowed != nil && 0 < n && n <= len(trace.Values) {
 			out[m] = sight{allowed, live.Look(&allowed.Rhythm, p.lead(), trace.Values[:n], seen)}

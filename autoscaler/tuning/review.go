@@ -164,9 +164,9 @@ func (r *Review) multiples(level, times float64) []int32 {
 	newest := map[schemas.Resource]*schemas.Forecast{}
 	perPod := map[schemas.Resource]float64{}
 	for resource, s := range p.Series {
-		perPod[resource] = p.Workload.Within(resource, p.capacity(resource))
+		perPod[resource] = p.perPod(resource, p.capacity(resource))
 		if _, ok := network.Peaks(s); !ok {
-			perPod[resource] = p.Workload.Within(resource, cmp.Or(p.Workload.Utilization[resource], p.capacity(resource)))
+			perPod[resource] = p.perPod(resource, cmp.Or(p.Workload.Utilization[resource], p.capacity(resource)))
 		}
 	}
 	next, floor := 0, int32(0)

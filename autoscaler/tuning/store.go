@@ -183,7 +183,8 @@ func choose(p *schemas.Policy, h *schemas.History, week *measured, before *schem
 	}
 	past := Past{
 		Workload: *w, Series: h.Series, End: end, LeadTime: p.LeadTime, Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before,
-		Live: mayFollow(p, h.Requests), KeepsWindow: !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),
+		Measured: &replay.Trace{Start: w.Serving.Start, Values: week.CPU},
+		Live:     mayFollow(p, h.Requests), KeepsWindow: !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),
 	}
 	c, ok, err := past.Choose(PriceOf(p.Protection))
 	if !ok {

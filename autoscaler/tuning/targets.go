@@ -91,7 +91,7 @@ func (r *Review) measure() error {
 	for m := range r.made.perPod {
 		at := r.start.Add(time.Duration(m) * time.Minute)
 		if n := w.Serving.At(at); n > 0 {
-			r.made.perPod[m] = cpu.At(at) / n
+			r.made.perPod[m] = cpu.At(at)/n + w.IdleCPU
 		}
 	}
 	return nil

@@ -89,6 +89,9 @@ type Past struct {
 	// Series has the usage from which forecasts are made, for a few weeks. Without it, there
 	// are no floors, and only the settings of the autoscaler are chosen.
 	Series map[schemas.Resource]*schemas.Series
+	// Measured is the CPU usage by the minute if Series has the idle CPU of the pods, which the
+	// demand of the workload lacks.
+	Measured *replay.Trace
 	// End is the end of the last day that is replayed.
 	End time.Time
 	// ForecastEvery is the time between two forecasts. 0 means as few as a choice needs.
@@ -327,4 +330,12 @@ func (p *Past) lead() time.Duration { return cmp.Or(p.LeadTime, p.Workload.Start
 // capacity returns the share of its request that a pod serves.
 func (p *Past) capacity(r schemas.Resource) float64 {
 	return cmp.Or(p.Workload.Capacity[r].Share, p.PeakUtilization, 1)
+}
+
+// perPod returns how much of a series one pod takes within a share of its request.
+func (p *Past) perPod(r schemas.Resource, share float64) float64 {
+	if r == schemas.CPU && p.Measured != nil {
+		return share * p.Workload.Requests[r]
+	}
+	return p.Workload.Within(r, share)
 }

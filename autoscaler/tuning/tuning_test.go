@@ -59,7 +59,7 @@ func since(from time.Time, usage func(time.Time) float64) func(time.Time) float6
 
 // stored returns a store that has the usage of two weeks by the minute, and a decision with
 // the given policy about each component.
-func stored(t *testing.T, policy schemas.Policy, usage map[string]func(time.Time) float64) *artifact.Store {
+func stored(t *testing.T, policy schemas.Policy, usage map[string]func(time.Time) float64, more ...func(*schemas.Sample)) *artifact.Store {
 	t.Helper()
 	store := artifact.New(membucket.New(nil), artifact.Options{})
 	must := func(err error) {
@@ -88,6 +88,9 @@ func stored(t *testing.T, policy schemas.Policy, usage map[string]func(time.Time
 			}
 			if math.IsNaN(s.CPU.Mean) {
 				continue
+			}
+			for _, complete := range more {
+				complete(s)
 			}
 			must(set.Add(s))
 		}
@@ -161,7 +164,7 @@ func TestAWeekShowsHowAComponentIsBestScaled(t *testing.T) {
 			t.Errorf("%q lacks %q", said, part)
 		}
 	}
-	if said := db.Advice("HorizontalPodAutoscaler/db"); !strings.Contains(said, "of 80 % instead of 70 %:") {
+	if said := db.Advice("HorizontalPodAutoscaler/db"); !strings.Contains(said, "of 80 % instead of 70 %") {
 		t.Errorf("%q, want the better target", said)
 	}
 }

@@ -75,7 +75,7 @@ func forecast(t *testing.T, u usage, days int, now time.Time, s settings) *schem
 	return f
 }
 
-func decide(t *testing.T, u usage, days int, now time.Time, s settings) (*schemas.Forecast, *schemas.Decision) {
+func decide(t *testing.T, u usage, days int, now time.Time, s settings, changes ...func(*schemas.Policy)) (*schemas.Forecast, *schemas.Decision) {
 	t.Helper()
 	id := schemas.ComponentID{Service: "shop", Component: "web"}
 	n := days * 96
@@ -95,6 +95,9 @@ func decide(t *testing.T, u usage, days int, now time.Time, s settings) (*schema
 	}
 	policy := schemas.DefaultPolicy()
 	policy.Mode, policy.MaxReplicas = schemas.Auto, 100
+	for _, change := range changes {
+		change(&policy)
+	}
 	before := slices.Clone(series.Mean)
 	r := fw.Run(t.Context(), "run", []*framework.Candidate{{
 		Component: id, Now: now, Policy: policy, Series: map[schemas.Resource]*schemas.Series{schemas.CPU: series}, Requests: schemas.Requests{schemas.CPU: .5},
@@ -107,7 +110,7 @@ func decide(t *testing.T, u usage, days int, now time.Time, s settings) (*schema
 		if err := f.Validate(); err != nil {
 			t.Error(err)
 		}
-		if !f.Origin.Equal(now) || f.Steps() != 96 || f.PeakSteps() == 0 {
+		if !f.Origin.Equal(now) || f.Steps() != 96 || f.PeakSteps() != 96 {
 			t.Errorf("the forecast has %d steps from %s, with peaks for %d; want 96 from %s", f.Steps(), f.Origin, f.PeakSteps(), now)
 		}
 	}
@@ -332,4 +335,16 @@ func TestAWeekOfHolidaysIsNoLackOfData(t *testing.T) {
 		t.Fatalf("no forecast after a week of holidays: %s", d.Message)
 	}
 	wantMedian(t, f, day(16, 12), 6)
+}
+
+func TestAnEventOutranksLastWeek(t *testing.T) {
+	sale := office(time.UTC).times(4, day(3, 0), day(4, 0))
+	marked := settings{events: []string{"SUMMARY:Sale; DTSTART;VALUE=DATE:20260303; RRULE:FREQ=WEEKLY;INTERVAL=2"}}
+	noFloor := func(p *schemas.Policy) { p.Quantile, p.QuantileFrom = 0, schemas.FromReplay }
+	if _, d := decide(t, sale, 21, day(16, 0), marked, noFloor); d.Reason != schemas.NothingToGain {
+		t.Errorf("a day before the event: %s", d.Message)
+	}
+	if _, d := decide(t, sale, 21, day(17, 0), marked, noFloor); d.MinReplicas < 10 {
+		t.Errorf("the floor of the event is %d, want one for four cores: %s", d.MinReplicas, d.Message)
+	}
 }
