@@ -12,13 +12,14 @@ import (
 
 // A workload is a component of the service shop that runs the test's load.
 type workload struct {
-	name   string
-	kind   string // "": Deployment
-	load   string // flags of the program
-	policy string // settings of the component in YAML flow style, "": none
-	cpu    string // request of a pod, "": none
-	memory string // request of a pod, "": none
-	hpas   int    // HorizontalPodAutoscalers of the user
+	name     string
+	kind     string // "": Deployment
+	load     string // flags of the program
+	policy   string // settings of the component in YAML flow style, "": none
+	cpu      string // request of a pod, "": none
+	memory   string // request of a pod, "": none
+	cpuLimit string // "": none
+	hpas     int    // HorizontalPodAutoscalers of the user
 }
 
 // A pod of a workload asks for this much of the processor, and its autoscaler wants
@@ -47,7 +48,11 @@ func (w workload) manifest() string {
 	if w.memory != "" {
 		requests = append(requests, "memory: "+w.memory)
 	}
-	text := strings.NewReplacer("NAME", w.name, "KIND", kind, "EXTRA", extra, "IMAGE", image("load"),
+	limits := ""
+	if w.cpuLimit != "" {
+		limits = ", limits: {cpu: " + w.cpuLimit + "}"
+	}
+	text := strings.NewReplacer("LIMITS", limits, "NAME", w.name, "KIND", kind, "EXTRA", extra, "IMAGE", image("load"),
 		"LOAD", strings.Join(strings.Fields(w.load), ", "), "REQUESTS", strings.Join(requests, ", ")).Replace(`apiVersion: v1
 kind: Service
 metadata: {name: NAME}
@@ -71,7 +76,7 @@ spec:
         image: IMAGE
         args: [LOAD]
         readinessProbe: {httpGet: {path: /ready, port: 8080}, periodSeconds: 2}
-        resources: {requests: {REQUESTS}}
+        resources: {requests: {REQUESTS}LIMITS}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
 `)
 	for i := range w.hpas {

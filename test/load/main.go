@@ -8,10 +8,11 @@
 // takes an equal share. One that does not run yet takes none, whatever it is asked.
 //
 // GET /ready answers 200 once -start has passed, as a program does that has to load
-// something first.
+// something first. GET /work takes -work of the processor for each request.
 package main
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
 	"log"
@@ -19,6 +20,7 @@ import (
 	"net/http"
 	"os"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -27,6 +29,9 @@ import (
 // version is set by the linker.
 var version string
 
+// held is the memory of -heap.
+var held []byte
+
 func main() {
 	base := flag.Float64("base", 0.05, "`cores` that all pods together use outside the peak")
 	peak := flag.Float64("peak", 0.05, "`cores` that all pods together use in the peak")
@@ -34,7 +39,9 @@ func main() {
 	long := flag.Duration("for", time.Hour, "how long the peak lasts")
 	peers := flag.String("peers", "", "`name` whose addresses are the Ready pods; empty: this pod is alone")
 	start := flag.Duration("start", 0, "how long it takes until the pod is ready")
-	listen := flag.String("listen", ":8080", "`address` of /ready")
+	listen := flag.String("listen", ":8080", "`address` of /ready and /work")
+	work := flag.Duration("work", 0, "how much of the processor a request of /work takes")
+	heap := flag.Uint("heap", 0, "`MiB` that the pod holds whatever its load")
 	flag.Parse()
 	begin, err := timeOfDay(*at)
 	if err != nil || flag.NArg() > 0 || *base < 0 || *peak < 0 {
@@ -48,6 +55,18 @@ func main() {
 			http.Error(w, "starting", http.StatusServiceUnavailable)
 		}
 	})
+	held = bytes.Repeat([]byte{1}, int(*heap)<<20)
+	var worker sync.Mutex
+	http.HandleFunc("GET /work", func(_ http.ResponseWriter, r *http.Request) {
+		worker.Lock()
+		defer worker.Unlock()
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		for left := *work; left > 0 && r.Context().Err() == nil; {
+			left -= burn(left)
+		}
+	})
+	log.Printf("holding %d MiB", len(held)>>20)
 	go func() { log.Fatal(http.ListenAndServe(*listen, nil)) }()
 	var pods atomic.Int64
 	pods.Store(1)

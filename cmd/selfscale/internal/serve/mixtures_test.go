@@ -1,0 +1,93 @@
+//go:build closedloop
+
+package serve
+
+import (
+	"flag"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/autoscaler/sim"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+var (
+	mixtures = flag.Int("mixtures", 4, "number of seeded mixtures of pods, autoscalers and series")
+	only     = flag.String("seeds", "", "seeds of the mixtures to run instead, such as 7,16")
+)
+
+func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
+
+// mixture returns a workload with two weeks of a recorded or a made-up load, and describes it.
+func mixture(seed int, recorded []sim.Workload) (sim.Workload, string) {
+	r := rand.New(rand.NewPCG(uint64(seed), 25))
+	series, load := "shop", shop(uint64(seed))[:2*weekLong]
+	if w := oneOf(r, recorded...); r.IntN(4) > 0 && len(w.Demand[schemas.CPU].Values) >= len(load) {
+		values := w.Demand[schemas.CPU].Values
+		series, load = w.Component.Component, slices.Clone(values[len(values)-len(load):])
+	}
+	size := oneOf(r, .4, .7, 1)
+	for i := range load {
+		load[i] *= size
+	}
+	pods := oneOf(r, sim.Pods{Capacity: 1}, sim.Pods{Capacity: 1}, sim.Pods{Capacity: 1}, sim.Pods{Capacity: .5, Ceiling: .5}, sim.Pods{Capacity: 3})
+	pods.Idle, pods.Starting = pods.Capacity*oneOf(r, 0, .05, .2), oneOf(r, 0., 1, 3)
+	pods.WarmUp, pods.WarmUpFor = pods.Capacity*oneOf(r, 0, 0, .3, 1), 2*time.Minute
+	pods.NodeShare, pods.NodeWait = oneOf(r, 0, 0, .1, .5), 4*time.Minute
+	pods.Memory = oneOf(r, schemas.PodMemory{}, schemas.PodMemory{}, schemas.PodMemory{Own: .6 * gib}, schemas.PodMemory{Own: .85 * gib},
+		schemas.PodMemory{Own: .3 * gib, PerCore: .6 * gib / request / pods.Capacity})
+	w := deployment(oneOf(r, schemas.TuningApply, schemas.TuningApply, schemas.TuningAdvise), fmt.Sprint("mixture", seed), load, pods)
+	w.Utilization[schemas.CPU] = math.Round(100*pods.Capacity*oneOf(r, .5, .6, .7, .7, .8)) / 100
+	if r.IntN(3) == 0 && pods.Memory.Own > 0 {
+		w.Utilization[schemas.Memory] = .8
+	}
+	w.CPULimit = request * max(1, pods.Capacity) * oneOf(r, 0., 0, 1, 2)
+	w.MinReplicas, w.StartUp = oneOf[int32](r, 1, 2, 4), oneOf(r, 30*time.Second, 2*time.Minute, 5*time.Minute)
+	window := oneOf(r, 0, 0, 0, 10*time.Minute)
+	if window > 0 {
+		w.StabilizeDown(window)
+	}
+	return w, fmt.Sprintf("%s x %g, from %d pods at %v, window %s, limit %g, start %s, %v", series, size, w.MinReplicas, w.Utilization, window, w.CPULimit/request, w.StartUp, pods)
+}
+
+// Each mixture runs alone for a week, and with self-scaling for the second one.
+func TestClosedLoopWithMixtures(t *testing.T) {
+	recorded, err := demo.Workloads()
+	check(t, err)
+	var all []sim.Workload
+	var described []string
+	for seed := range max(*mixtures, 1000) {
+		if *only == "" && seed < *mixtures || slices.Contains(strings.Split(*only, ","), fmt.Sprint(seed)) {
+			w, text := mixture(seed, recorded)
+			all, described = append(all, w), append(described, text)
+		}
+	}
+	x := trial{days: 14, installed: weekLong - 60}
+	x.run(t, all)
+	harm, dearer, sum, sumAlone := math.MinInt, math.Inf(-1), 0, 0
+	for i, w := range all {
+		report := x.report(t, w.Component)
+		said := above(report.Floors, report.Today)
+		if w.Component.Service == schemas.TuningApply {
+			said = above(report.Advised, report.Today)
+		}
+		with, alone := x.bad(w.Component, 1)
+		cost, tell, verdict := x.cost(w.Component, 7, 14), t.Logf, "ok"
+		if with > alone+10 || cost > said+10 {
+			tell, verdict = t.Errorf, "WORSE"
+		}
+		u, s := c.Measured(w.Component, weekLong)
+		d, _ := replay.Describe(s, schemas.DefaultPolicy(), u)
+		verdict += fmt.Sprintf(" %.2f/%.2f", d.IdleCPU/request, w.Pods.Idle)
+		tell("%s %s: %d bad minutes, alone %d (reported %d); %+.1f %%, reported %+.1f %%; %s", verdict, w.Component, with, alone, report.Today.UnderProvisionedMinutes, cost, said, described[i])
+		harm, dearer, sum, sumAlone = max(harm, with-alone), max(dearer, cost-said), sum+with, sumAlone+alone
+	}
+	t.Logf("FIGURE %d mixtures: %d bad minutes, alone %d; the worst has %+d, and the dearest is %+.1f points from its report", len(all), sum, sumAlone, harm, dearer)
+}

@@ -1,0 +1,153 @@
+//go:build closedloop
+
+package serve
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler"
+	"github.com/self-scaling/self-scaling/autoscaler/balance"
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/framework/runtime"
+	"github.com/self-scaling/self-scaling/autoscaler/live"
+	"github.com/self-scaling/self-scaling/autoscaler/tuning"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
+	"github.com/self-scaling/self-scaling/jobs"
+	"github.com/self-scaling/self-scaling/jobs/collector"
+	"github.com/self-scaling/self-scaling/jobs/inference"
+	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/store/artifact"
+	"github.com/self-scaling/self-scaling/store/artifact/membucket"
+	"github.com/self-scaling/self-scaling/store/daily"
+	"github.com/self-scaling/self-scaling/store/forecasts"
+	"github.com/self-scaling/self-scaling/store/samples"
+)
+
+// quick calls what an installation calls, at a small part of its cost: histories stay in memory
+// between the nights, forecasts end after an hour, and the network is not trained.
+type quick struct {
+	t       *testing.T
+	cluster *demo.Cluster
+	store   *artifact.Store
+	decider *runtime.Framework
+
+	read, stored time.Time // the ends of the samples in memory and in the store
+	histories    map[schemas.ComponentID]*schemas.History
+	decisions    []schemas.Decision
+	night        daily.Table
+	followers    []live.Follower
+	plateaus     map[schemas.ComponentID]*schemas.Level
+	flat         map[schemas.ComponentID]bool // since the last decisions
+}
+
+func newQuick(t *testing.T, cluster *demo.Cluster) *quick {
+	profile, err := autoscaler.Profile("default")
+	check(t, err)
+	profile.Horizon = framework.Duration(time.Hour)
+	q := &quick{
+		t: t, cluster: cluster, store: artifact.New(membucket.New(nil), artifact.Options{}), read: demo.ReplayStart, stored: demo.ReplayStart,
+		histories: map[schemas.ComponentID]*schemas.History{}, followers: make([]live.Follower, len(cluster.Source().Components())), flat: map[schemas.ComponentID]bool{},
+	}
+	q.decider, err = autoscaler.New(profile, 0, nil, runtime.Options{Plugins: []framework.Plugin{cluster.Binder()}})
+	check(t, err)
+	return q
+}
+
+// minute does what is due now.
+func (q *quick) minute() {
+	ctx, now := q.t.Context(), q.cluster.Clock().Now()
+	if now.Sub(q.read) >= schemas.DefaultStep {
+		q.decide(now)
+		if now.Equal(now.Truncate(day)) {
+			q.review(now)
+		}
+	}
+	floors := map[schemas.ComponentID]schemas.LiveFloor{}
+	for i := range q.decisions {
+		d := &q.decisions[i]
+		if d.Policy.TunedTarget > 0 {
+			if _, ok := live.Plateau(&d.Policy, q.cluster.RecentUtilization(d.Component)); ok {
+				q.flat[d.Component] = true
+			}
+		}
+		if d.Live != nil {
+			readings, at := q.cluster.Recent(d.Component)
+			floors[d.Component] = schemas.LiveFloor{Replicas: q.followers[i].Follow(d.Live, d.Policy.LeadTime, readings, at).Replicas}
+		}
+	}
+	_, err := q.cluster.ReconcileFloors(ctx, now, func(id schemas.ComponentID) bool { return !q.flat[id] })
+	check(q.t, err)
+	_, err = q.cluster.SetLiveFloors(ctx, now, floors)
+	check(q.t, err)
+}
+
+func (q *quick) decide(now time.Time) {
+	ctx := q.t.Context()
+	check(q.t, q.cluster.Source().Samples(ctx, q.read, now, schemas.DefaultStep, q.remember))
+	if q.read = now; len(q.flat) > 0 || len(q.plateaus) > 0 && now.Minute() == 0 {
+		q.collect(now)
+		snapshot, err := samples.New(q.store, samples.Options{}).Snapshot(ctx)
+		check(q.t, err)
+		q.plateaus, err = tuning.Plateaus(ctx, snapshot, q.decisions, now)
+		check(q.t, err)
+		clear(q.flat)
+	}
+	var candidates []*framework.Candidate
+	for i, id := range q.cluster.Source().Components() {
+		var previous *schemas.Decision
+		if q.decisions != nil {
+			previous = &q.decisions[i]
+		}
+		k := inference.NewCandidate(q.histories[id], now, q.cluster, previous)
+		k.Plateau = q.plateaus[id]
+		tuning.Prepare(k, q.night.Of(id).Choice)
+		candidates = append(candidates, k)
+	}
+	q.decisions = nil
+	for _, r := range q.decider.Run(ctx, "infer", candidates) {
+		check(q.t, r.Status.Err())
+		q.decisions = append(q.decisions, *r.Decision)
+	}
+}
+
+func (q *quick) remember(s *schemas.Sample) error {
+	h := q.histories[s.Component]
+	if h == nil {
+		h = &schemas.History{Component: s.Component, Series: map[schemas.Resource]*schemas.Series{}, Requests: s.Scaling.Setup.Requests}
+		for r := range s.Minutes {
+			h.Series[r] = &schemas.Series{Component: s.Component, Resource: r, Start: s.Start, Step: schemas.DefaultStep}
+		}
+		q.histories[s.Component] = h
+	}
+	for r, series := range h.Series {
+		series.Mean, series.Max = append(series.Mean, s.Usage(r).Mean), append(series.Max, s.Usage(r).Max)
+	}
+	h.Pods = append(h.Pods, float64(*s.Replicas))
+	return nil
+}
+
+func (q *quick) collect(now time.Time) {
+	if now.After(q.stored) {
+		env := jobs.Env{Store: q.store, Log: slog.New(slog.DiscardHandler), Run: fmt.Sprint("collect-", now.Unix()), Now: now, Version: "test"}
+		check(q.t, collector.New(q.cluster.Source(), collector.Options{Backfill: now.Sub(q.stored)})(q.t.Context(), env))
+		q.stored = now
+	}
+}
+
+func (q *quick) review(now time.Time) {
+	ctx := q.t.Context()
+	q.collect(now)
+	q.night = daily.Table{Day: now.Add(-day)}
+	_, _, err := forecasts.Write(ctx, q.store, "test", forecasts.Set{Run: fmt.Sprint("infer-", now.Unix()), Now: now, DataUntil: now, Decisions: q.decisions}, nil)
+	check(q.t, errors.Join(err, tuning.Extend(ctx, q.store, &q.night), new(balance.Ledger).Extend(ctx, q.store, &q.night, now), tuning.Guard(ctx, q.store, &q.night)))
+	check(q.t, daily.Write(ctx, q.store, "test", q.night))
+	for i, c := range q.night.Components {
+		if *nights && c.Choice != nil && c.Balance != nil {
+			q.t.Logf("%s %s: balance %v, alone %v; plateau %v; next %v, alone %v; %s", q.night.Day.Format("01-02"), c.ID, c.Balance.With, c.Balance.Alone, q.decisions[i].Plateau, c.Choice.Best, c.Choice.Alone, c.Choice.Worse)
+		}
+	}
+}
