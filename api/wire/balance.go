@@ -22,7 +22,7 @@ type BalanceDay struct {
 // BalanceSum adds up components.
 type BalanceSum struct {
 	Components        int     `json:"components" doc:"The number of components whose day is known. If it is 0, the other numbers mean nothing"`
-	ShortMinutes      int     `json:"shortMinutes" doc:"The minutes in which a component uses more than its Ready pods request, with self-scaling"`
+	ShortMinutes      int     `json:"shortMinutes" doc:"The minutes in which a component needs more than its Ready pods serve, with self-scaling"`
 	ShortMinutesAlone int     `json:"shortMinutesAlone" doc:"The same minutes with the autoscaler alone"`
 	AvoidedMinutes    int     `json:"avoidedMinutes" doc:"shortMinutesAlone - shortMinutes. It is below 0 if self-scaling has made it worse"`
 	Peaks             int     `json:"peaks" doc:"The number of times in which a component is short of pods, with self-scaling or with the autoscaler alone"`
@@ -38,7 +38,7 @@ type ComponentBalance struct {
 	Component         ComponentID  `json:"component"`
 	Shadow            bool         `json:"shadow,omitempty" doc:"Whether the component is in mode Shadow. The numbers with self-scaling are then what its floors would have done"`
 	Minutes           int          `json:"minutes" doc:"The number of minutes that are known. The others do not count"`
-	ShortMinutes      int          `json:"shortMinutes" doc:"The minutes in which the component uses more than its Ready pods request, with self-scaling"`
+	ShortMinutes      int          `json:"shortMinutes" doc:"The minutes in which the component needs more than its Ready pods serve, with self-scaling"`
 	ShortMinutesAlone int          `json:"shortMinutesAlone" doc:"The same minutes with the autoscaler alone"`
 	Peaks             int          `json:"peaks" doc:"The number of times in which the component is short of pods, with self-scaling or with the autoscaler alone"`
 	CoveredPeaks      int          `json:"coveredPeaks" doc:"The number of those in which it has enough pods with self-scaling"`

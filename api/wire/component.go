@@ -110,6 +110,9 @@ type Policy struct {
 	MemoryUtilization float64      `json:"memoryUtilization" doc:"The target memory usage of a pod, in percent of its request"`
 	PeakUtilization   float64      `json:"peakUtilization" doc:"The target usage of a pod at the highest reading of a bucket, in percent of its request"`
 
+	CPULimit float64 `json:"cpuLimit,omitempty" doc:"The CPU limit of a pod, in percent of its request; absent if it has none"`
+	Capacity string  `json:"capacity,omitempty" doc:"The CPU usage that a pod is taken to serve, and why" example:"100 % of its request, as stated"`
+
 	CPUUtilizationFrom    string `json:"cpuUtilizationFrom,omitempty" doc:"The source of cpuUtilization: policy, or the component's own autoscaler; absent for a default" example:"HorizontalPodAutoscaler/web"`
 	MemoryUtilizationFrom string `json:"memoryUtilizationFrom,omitempty" doc:"The source of memoryUtilization"`
 	PeakUtilizationFrom   string `json:"peakUtilizationFrom,omitempty" doc:"The source of peakUtilization"`
@@ -140,6 +143,7 @@ func NewPolicy(p *schemas.Policy) Policy {
 		CPUUtilization: percent(p.CPUUtilization), MemoryUtilization: percent(p.MemoryUtilization), PeakUtilization: percent(p.PeakUtilization),
 		CPUUtilizationFrom: p.CPUUtilizationFrom, MemoryUtilizationFrom: p.MemoryUtilizationFrom, PeakUtilizationFrom: p.PeakUtilizationFrom,
 		Quantile: percent(p.Quantile), QuantileFrom: p.QuantileFrom, Protection: p.Protection, Tuning: p.Tuning, MaxTarget: percent(p.MaxTarget), TunedTarget: percent(p.TunedTarget), TunedWindow: p.TunedWindow,
+		CPULimit: percent(p.CPULimit), Capacity: p.Capacity(schemas.CPU).String(),
 		LeadTime: p.LeadTime.String(), Hold: p.Hold.String(), MaxStep: p.MaxStep, Announced: p.Announced, CreateHPA: p.CreateHPA,
 	}
 }

@@ -50,7 +50,7 @@ type Demand struct {
 	Bucket          time.Time         `json:"bucket" doc:"The start of its bucket"`
 	Request         float64           `json:"request" doc:"The request of one pod, in cores or bytes, or the value of the metric that the autoscaler wants for each pod"`
 	Utilization     float64           `json:"utilization" doc:"The target usage of a pod, as a share of its request"`
-	UtilizationFrom string            `json:"utilizationFrom,omitempty" doc:"The source of that share: default, policy, formula, or the component's own autoscaler; absent in old records" example:"HorizontalPodAutoscaler/web"`
+	UtilizationFrom string            `json:"utilizationFrom,omitempty" doc:"The source of that share: default, policy, formula, or the component's own autoscaler, and for a peak also headroom of the target or CPU limit; absent in old records" example:"HorizontalPodAutoscaler/web"`
 	Replicas        int32             `json:"replicas" doc:"ceil(usage / (request x utilization)), or the result of another formula"`
 }
 

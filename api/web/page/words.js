@@ -88,6 +88,7 @@ const part = (x, d, at) => (!x.bucketLevel ? '' : instant(x.bucket) < instant(d.
 // set it.
 function origin(from) {
   if (!from || from === 'default' || from === 'formula') return '';
+  if (from === 'headroom of the target' || from === 'CPU limit') return `, judging by the ${from}`;
   return from === 'policy' ? ', as your policy says' : `, as ${autoscaler(from)} wants`;
 }
 

@@ -107,6 +107,7 @@ function Facts({c}) {
     <${Fact} name="Protection" title=${settings.protection}>${words.protection(p.protection)}<//>
     <${Fact} name="Scaled by">${format.autoscaler(c.autoscaler) || 'nothing'}${c.owned && html` <span class="sub">made by self-scaling</span>`}${c.target?.name && html` <span class="sub">${c.target.kind}/${c.target.name}</span>`}<//>
     <${Fact} name="A pod should use" title=${[settings.cpuUtilization, settings.memoryUtilization, settings.peakUtilization].join('\n')}>${format.percent(p.cpuUtilization)} of its CPU request${wanted(p) && html` <span class="sub">${wanted(p)}</span>`}<//>
+    ${p.capacity && html`<${Fact} name="A pod serves" title=${settings.peakUtilization}>${p.capacity}<//>`}
     <${Fact} name="A new pod is ready after" title=${settings.leadTime}>${format.span((format.seconds(p.leadTime) ?? NaN) * 1000)}<//>
     <${Fact} name="Measured until"><${Ago} at=${c.samplesUntil} /><//>
   </dl>`;

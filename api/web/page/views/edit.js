@@ -95,7 +95,7 @@ function Form({c, path, known, changed, close}) {
         </select></label>
       <div class="fields"><${Amount} n=${numbers[2]} c=${c} value=${form.cpuUtilization} change=${change} /></div>
       ${advice && html`<div class="note"><p>${advice}${words.acceptable(c) && ' To accept that, choose “Self-scaling does” right below.'}</p>
-        ${command && html`<details><summary>Or set it yourself</summary><code class="command" tabindex="0">${command}</code></details>`}</div>`}
+        ${command?.startsWith('kubectl') && html`<details><summary>Or set it yourself</summary><code class="command" tabindex="0">${command}</code></details>`}</div>`}
       <label class="after">Who sets the target of the autoscaler
         <select value=${form.tuning} onChange=${e => change({tuning: e.currentTarget.value})} title=${docs.tuning}>
           <option value="">As set for the service (${c.policy.tuning === 'apply' ? 'self-scaling does' : 'you do'})</option>

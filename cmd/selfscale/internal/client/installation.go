@@ -547,7 +547,11 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 	}
 	b.WriteString("\n")
 	say("", "Why: %s, decided %s", d.Reason, stamp(d.Time))
-	for _, sentence := range []string{d.Message, d.Replay, d.Advice} {
+	capacity := ""
+	if d.Policy != nil && d.Policy.Capacity != "" && d.Formula != string(schemas.FormulaClassic) && x.Requests[string(schemas.CPU)] > 0 {
+		capacity = "Of CPU, a pod is taken to serve " + d.Policy.Capacity + "."
+	}
+	for _, sentence := range []string{d.Message, capacity, d.Replay, d.Advice} {
 		if sentence != "" {
 			say("  ", "%s", sentence)
 		}
@@ -556,7 +560,7 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 		say("  ", "To accept it, run:")
 		// Each command is in one piece, so that it can be copied.
 		fmt.Fprintf(&b, "\nselfscale manage %s --tuning apply\n", name(x.ID))
-		if d.AdviceCommand != "" {
+		if strings.HasPrefix(d.AdviceCommand, "kubectl") {
 			fmt.Fprintf(&b, "# or set it yourself:\n%s\n", d.AdviceCommand)
 		}
 	}
@@ -630,8 +634,8 @@ func origins(demands []wire.Demand) []string {
 			continue
 		}
 		from := m.UtilizationFrom
-		if from == schemas.FromPolicy {
-			from = "the policy"
+		if from == schemas.FromPolicy || from == schemas.FromTarget || from == schemas.FromLimit {
+			from = "the " + from
 		}
 		if text := fmt.Sprintf("The target of %.0f %% for %s comes from %s.", 100*m.Utilization, m.Resource, from); !slices.Contains(all, text) {
 			all = append(all, text)

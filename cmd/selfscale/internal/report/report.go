@@ -169,7 +169,7 @@ func (in *input) judged() (time.Time, error) {
 	if !from.Before(in.To) {
 		// Without a week before it, a day has the floors of a new installation.
 		from = in.From.Add(2 * day)
-		in.Notes = append(in.Notes, "A choice needs a week of usage. Until then, floors have the usual quantile, and no target is advised.")
+		in.Notes = append(in.Notes, "A choice needs a week of usage. Until then, a day has floors at the usual quantile, and the target of today.")
 	}
 	if !from.Before(in.To) {
 		return from, tooShort(in)
