@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -83,9 +82,6 @@ func TestClosedLoopWithMixtures(t *testing.T) {
 		if with > alone+10 || cost > said+10 {
 			tell, verdict = t.Errorf, "WORSE"
 		}
-		u, s := c.Measured(w.Component, weekLong)
-		d, _ := replay.Describe(s, schemas.DefaultPolicy(), u)
-		verdict += fmt.Sprintf(" %.2f/%.2f", d.IdleCPU/request, w.Pods.Idle)
 		tell("%s %s: %d bad minutes, alone %d (reported %d); %+.1f %%, reported %+.1f %%; %s", verdict, w.Component, with, alone, report.Today.UnderProvisionedMinutes, cost, said, described[i])
 		harm, dearer, sum, sumAlone = max(harm, with-alone), max(dearer, cost-said), sum+with, sumAlone+alone
 	}
