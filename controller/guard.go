@@ -23,7 +23,7 @@ func (c *Controller) guard(ctx context.Context, now time.Time) (next time.Time, 
 		ids                    []schemas.ComponentID
 	}{
 		{"expired", "FloorExpired", "the floor has expired, because no run renewed it: the operator's own number holds", true, reconciled.Expired},
-		{"unmanaged", "FloorReleased", "the floor is given back: the component is gone, paused, not in mode Auto, or scaled by somebody else", false, reconciled.Released},
+		{"unmanaged", "FloorReleased", "the floor is given back: the component is gone, not in mode Auto, or scaled by somebody else", false, reconciled.Released},
 		{"yielded", "AutoscalerYielded", "our autoscaler made room for the user's", false, reconciled.Replaced},
 	} {
 		c.metrics.released(x.cause, len(x.ids))

@@ -180,7 +180,8 @@ var _ clock.Clock = (*since)(nil)
 type services struct {
 	cluster *sim.Cluster
 
-	many int // further components
+	many   int      // further components
+	pauses sync.Map // of bool, by namespace/service
 
 	mu       sync.Mutex
 	version  int
@@ -235,6 +236,7 @@ func (s *services) Components(context.Context) ([]wire.Component, error) {
 			Autoscaler:      "HorizontalPodAutoscaler/" + target.Name,
 			CurrentReplicas: &target.CurrentReplicas,
 			Requests:        map[string]float64{},
+			Paused:          s.AllPaused() || s.paused(id.Namespace, id.Service),
 		}
 		for r, q := range w.Requests {
 			c.Requests[string(r)] = q
