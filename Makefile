@@ -74,7 +74,7 @@ test-compat: ## compare interfaces and stores with those of the releases, and tr
 test-minio: ## run the store's suite against a real MinIO server, built on first use
 	$(GO) test -count=1 -timeout 30m -tags minio -v ./test/minio/...
 
-test-prometheus: ## measure weeks through a real Prometheus server, Debian's
+test-prometheus: ## measure weeks through Debian's Prometheus 2 and 3 and VictoriaMetrics
 	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH" $(GO) test -count=1 -tags prometheus -v -run '^TestServer' ./controller/cluster/prometheus ./cmd/selfscale/internal/report
 
 test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Debian's Prometheus

@@ -10,7 +10,7 @@
 //	go run ./test/cluster reproduce  # build the images again and compare
 //	go run ./test/cluster kwok    # build what simulates nodes, and print its path
 //	go run ./test/cluster keda    # add KEDA, with its metrics server and webhook
-//	go run ./test/cluster prometheus  # fetch Debian's Prometheus, and print the folder of its programs
+//	go run ./test/cluster prometheus  # fetch Debian's Prometheus and VictoriaMetrics, and print a PATH with them
 //	go run ./test/cluster kill D  # kill one of the daemons, as kubelet, for tests of faults
 //	go run ./test/cluster node    # start what does not run of the node
 //	go run ./test/cluster down    # stop everything and remove it, but for the cache
@@ -87,7 +87,7 @@ func runCommand(ctx context.Context, args []string) error {
 	case "keda":
 		return c.installKEDA(ctx)
 	case "prometheus":
-		dir, err := c.box.prometheus(ctx)
+		dir, err := c.box.servers(ctx)
 		if err == nil {
 			_, err = fmt.Println(dir)
 		}

@@ -361,30 +361,9 @@ func (b toolbox) vendorArgo(ctx context.Context, t tool) (string, error) {
 	return dir, os.WriteFile(done, nil, 0o644)
 }
 
-// prometheus lays Debian's package out in the cache instead of installing it, which
-// would start its server, and returns the folder of its programs.
+// prometheus returns the folder with the programs of Debian's package.
 func (b toolbox) prometheus(ctx context.Context) (string, error) {
-	dir := filepath.Join(b.dir, "prometheus-debian")
-	programs := filepath.Join(dir, "usr", "bin")
-	if _, err := os.Stat(dir); err == nil {
-		return programs, nil
-	}
-	return programs, b.aside(func(tmp string) error {
-		download := func() error { return run(ctx, command{dir: tmp}, "apt-get", "download", "--quiet", "prometheus") }
-		if err := download(); err != nil {
-			if err := errors.Join(run(ctx, command{}, "apt-get", "update", "--quiet"), download()); err != nil {
-				return err
-			}
-		}
-		archives, _ := filepath.Glob(filepath.Join(tmp, "prometheus_*.deb"))
-		if len(archives) != 1 {
-			return fmt.Errorf("apt-get download prometheus left %d archives in %s, want 1", len(archives), tmp)
-		}
-		if err := run(ctx, command{}, "dpkg-deb", "--extract", archives[0], filepath.Join(tmp, "root")); err != nil {
-			return err
-		}
-		return os.Rename(filepath.Join(tmp, "root"), dir)
-	})
+	return b.unpack(ctx, "prometheus-debian", "", "prometheus")
 }
 
 // moduleDir returns the folder of a module's sources, with its manifests.

@@ -36,6 +36,14 @@ func Spare() {
 	}
 }
 
+// Ample has garbage collected seldom, unless the environment's GOGC says how often: for a
+// program that keeps little, drops much, and has a bound.
+func Ample() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400)
+	}
+}
+
 // Follow spares memory and keeps it, until ctx ends, within a bound that moves with what
 // lives, and is at least so many bytes: one that is close to what the program needs would
 // have it collect all the time. GOGC and GOMEMLIMIT in the environment go before it.

@@ -45,6 +45,7 @@ type component struct {
 	id                    schemas.ComponentID
 	pods                  []*pod
 	floor, exists, custom course
+	limits                bool // any of its containers has a series of a CPU limit
 }
 
 // course has a value for each minute of a chunk. It is nil, or NaN, where nothing is known.
@@ -110,7 +111,7 @@ func (r *reader) measure(ctx context.Context, from, to time.Time) (*chunk, error
 	for _, x := range c.components {
 		slices.SortFunc(x.pods, func(a, b *pod) int { return strings.Compare(a.name, b.name) })
 		c.follow(x)
-		limited = limited || slices.ContainsFunc(x.pods, (*pod).limited) || x.PodLevel
+		limited = limited || slices.ContainsFunc(x.pods, (*pod).limited) || x.limitOfToday()
 	}
 	if limited {
 		if err := c.askPods(ctx, func(s selector) []Query { return []Query{s.throttling()} }); err != nil {

@@ -31,7 +31,6 @@ const (
 	noOwner     = "For some time, the pods of workloads such as %q are known only by their names. Prometheus must have the metric kube_pod_owner: " + fromState + "."
 	noReadiness = "For some time, it is not known which pods of workloads such as %q are Ready, so that their starts count as work and there is no balance. Prometheus must have the metric kube_pod_status_ready: " + fromState + "."
 	noRequest   = "Pods or containers such as %q have no CPU request in kube_pod_container_resource_requests or kube_pod_init_container_resource_requests, so that no floor can be computed from their CPU."
-	noLimit     = "Pods of workloads such as %q have a CPU limit, but Prometheus lacks kube_pod_container_resource_limits, so that demand at the limit is too low."
 	noFloor     = "There is no balance of workloads such as %q. Prometheus must have the metric kube_horizontalpodautoscaler_spec_min_replicas: " + fromState + "."
 	noMetric    = "The metric that the autoscaler of %q scales on is unknown. Prometheus must have kube_horizontalpodautoscaler_info, _spec_target_metric, _status_target_metric, _status_current_replicas and _status_condition."
 )
@@ -79,11 +78,9 @@ func (c *chunk) examine(x *component, readings []reading) {
 		return
 	}
 	owned, present := slices.ContainsFunc(x.pods, func(p *pod) bool { return p.owned }), c.opts.Clock.Since(c.to) <= recent
-	_, limit := c.size(x, c.index(c.to))
 	for text, lacks := range map[string]bool{
 		noOwner:     !owned,
 		noReadiness: owned && 2*unready > used,
-		noLimit:     present && x.CPULimit > 0 && limit == 0,
 		noFloor:     present && x.HPA != "" && x.floor == nil,
 		noMetric:    present && c.names.Metrics[x.id] != nil && x.custom == nil,
 	} {

@@ -1,6 +1,7 @@
 package prometheus
 
 import (
+	"slices"
 	"context"
 	"fmt"
 	"regexp"
@@ -44,9 +45,9 @@ func (r *reader) learn(ctx context.Context, answers []model.Matrix, from, to tim
 		return question{fmt.Sprintf(`count by (%s, %s) (last_over_time(kube_%[2]s_owner{owner_is_controller!="false"%s%s}[%s]))`,
 			byOwner, kind, labels, s.in, promDuration(to.Sub(from)+s.stateWindow())), to, to, interval}
 	}
-	questions := []question{of("replicaset", r.selector, "")}
+	questions := make([]question, 2*r.shares)
 	for i := range r.shares {
-		questions = append(questions, of("pod", r.share(i, r.shares), ","+ofPods))
+		questions[i], questions[r.shares+i] = of("replicaset", r.shareOf("replicaset", i, r.shares), ""), of("pod", r.share(i, r.shares), ","+ofPods)
 	}
 	found, err := r.askAll(ctx, questions)
 	if err != nil {
@@ -54,13 +55,13 @@ func (r *reader) learn(ctx context.Context, answers []model.Matrix, from, to tim
 	}
 	var none schemas.ComponentID
 	sets := map[key]schemas.ComponentID{}
-	for _, x := range found[0] {
+	for _, x := range slices.Concat(found[:r.shares]...) {
 		if set := keyOf(x.Metric, "replicaset"); sets[set] == none {
 			sets[set] = r.ownerOf(x.Metric)
 		}
 	}
 	clear(r.owners)
-	for _, answer := range found[1:] {
+	for _, answer := range found[r.shares:] {
 		for _, x := range answer {
 			pod, id := keyOf(x.Metric, "pod"), r.ownerOf(x.Metric)
 			if id == none && x.Metric["owner_kind"] == "ReplicaSet" {

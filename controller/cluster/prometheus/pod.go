@@ -104,6 +104,9 @@ func (c *chunk) follow(x *component) {
 	described := make([]bool, n) // kube-state-metrics has any of the pods
 	for _, p := range x.pods {
 		p.addUp(n)
+		for _, of := range p.containers {
+			x.limits = x.limits || of.amounts[cpuLimit] != nil
+		}
 		for i := range described {
 			described[i] = described[i] || p.phase.has(i) || p.ready.has(i)
 		}

@@ -37,10 +37,18 @@ const (
 	byContainer  = byPod + ", container"
 )
 
+// cgroups returns the matchers for the series of cAdvisor that are added up.
+func (s selector) cgroups() string {
+	if s.wholePods {
+		return `container="",pod!=""`
+	}
+	return ofContainers
+}
+
 // kubelet returns a function of a metric of cAdvisor. Of several series about one thing, as from
 // two jobs or two servers, the highest counts.
 func (s selector) kubelet(by, function, metric string) string {
-	return fmt.Sprintf(`max by (%s) (%s(%s{%s%s}[%s]))`, by, function, metric, ofContainers, s.in, promDuration(s.usageWindow()))
+	return fmt.Sprintf(`max by (%s) (%s(%s{%s%s}[%s]))`, by, function, metric, s.cgroups(), s.in, promDuration(s.usageWindow()))
 }
 
 // state returns the present value of a metric of kube-state-metrics.
@@ -160,14 +168,16 @@ func (s *Source) within(namespaces []string) string {
 const maxShares = 16
 
 // share returns the selector for one of n parts of the pods, by the last character of their names.
-func (s selector) share(i, n int) selector {
+func (s selector) share(i, n int) selector { return s.shareOf("pod", i, n) }
+
+func (s selector) shareOf(label string, i, n int) selector {
 	const ends = "bcdfghjklmnpqrstvwxz0123456789aeiouy"
 	if n > 1 {
 		var own []byte
 		for ; i < len(ends); i += n {
 			own = append(own, ends[i])
 		}
-		s.in += fmt.Sprintf(`,pod=~".*[%s]"`, own)
+		s.in += fmt.Sprintf(`,%s=~".*[%s]"`, label, own)
 	}
 	return s
 }

@@ -150,10 +150,16 @@ func (c *chunk) time(i int) model.Time {
 	return model.TimeFromUnix(c.start.Unix()).Add(time.Duration(i) * interval)
 }
 
+// limitOfToday reports whether only the API server knows the CPU limit.
+func (x *component) limitOfToday() bool { return x.PodLevel || x.CPULimit > 0 && !x.limits }
+
 // limit returns the highest CPU limit of the Ready pods, or 0 if one has none. Pods that have come
 // and gone within a bucket are taken to be like the others.
 func (c *chunk) limit(x *component, alive []*pod, i int) (highest float64) {
-	if x.PodLevel {
+	if x.limitOfToday() {
+		if slices.ContainsFunc(alive, func(p *pod) bool { return p.cpu[i] > 1.2*x.CPULimit }) {
+			return 0 // it was not there yet
+		}
 		return x.CPULimit
 	}
 	minutes, first := int(c.step/interval), c.index(c.from)
@@ -203,6 +209,9 @@ func (c *chunk) size(x *component, i int) (requests schemas.Requests, limit floa
 	}
 	for r, v := range x.Requests { // the API server knows what kube-state-metrics does not
 		requests[r] = cmp.Or(requests[r], v)
+	}
+	if x.limitOfToday() {
+		limit = x.CPULimit
 	}
 	return requests, limit
 }

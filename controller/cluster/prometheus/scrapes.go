@@ -11,9 +11,13 @@ import (
 
 // scrapes has the times between two scrapes: the usual one of the kubelets, that of the slowest of
 // them, and that of kube-state-metrics.
-type scrapes struct{ usual, slowest, ofState time.Duration }
+type scrapes struct {
+	usual, slowest, ofState time.Duration
+	// wholePods means that the kubelets have no series of containers, as with cri-dockerd.
+	wholePods bool
+}
 
-var usualScrapes = scrapes{time.Minute, time.Minute, time.Minute}
+var usualScrapes = scrapes{time.Minute, time.Minute, time.Minute, false}
 
 // usageWindow is the time in which the two newest scrapes of a container are looked for. cAdvisor
 // stamps its samples itself, up to 20 seconds early.
@@ -32,12 +36,21 @@ func (s scrapes) lag() int {
 func (r *reader) probe(ctx context.Context, from, to time.Time) error {
 	const look = 20 * time.Minute
 	every := max(to.Sub(from)/4, r.step).Truncate(interval)
-	usage := fmt.Sprintf("container_cpu_usage_seconds_total{%s%s}[%s]", ofContainers, r.share(0, r.shares).in, promDuration(look))
-	answers, err := r.askAll(ctx, []question{
+	distances := func(whole bool) question {
+		s := r.share(0, r.shares)
+		s.wholePods = whole
+		usage := fmt.Sprintf("container_cpu_usage_seconds_total{%s%s}[%s]", s.cgroups(), s.in, promDuration(look))
 		// The increase between two samples, by its rate, is the time between them.
-		{fmt.Sprintf(`count_values("seconds", round(idelta(%s) / irate(%[1]s) > 0, 5))`, usage), from, to, every},
+		return question{fmt.Sprintf(`count_values("seconds", round(idelta(%s) / irate(%[1]s) > 0, 5))`, usage), from, to, every}
+	}
+	answers, err := r.askAll(ctx, []question{
+		distances(false),
 		{fmt.Sprintf(`max(count_over_time(kube_pod_owner{%s%s}[%s]))`, ofPods, r.share(0, r.shares).in, promDuration(look)), from, to, every},
 	})
+	if r.wholePods = false; err == nil && len(answers[0]) == 0 {
+		answers[0], err = r.ask(ctx, distances(true))
+		r.wholePods = len(answers[0]) > 0
+	}
 	if err != nil {
 		return err
 	}

@@ -78,6 +78,7 @@ func TestServersAsTheyAreRun(t *testing.T) {
 		{"seldom", []recorded{{name: a, owner: "api", every: 300}}, "", 1, 2, "a window of about 5m"},
 		{"strangers", []recorded{{name: a, owner: "api"}, {name: b, owner: "other"}, {name: "api-client"}}, "", 1, 2, ""},
 		{"processors", []recorded{{name: a, owner: "api", parts: []string{`,container="app",cpu="cpu00"`, `,container="app",cpu="cpu01"`}}}, "", 1, 2, ""},
+		{"whole-pods", []recorded{{name: a, owner: "api", parts: []string{""}}}, "", 1, 2, ""},
 		{"late-state", []recorded{{name: a, owner: "api", stateFrom: 9000}}, "", 1, 2, "known only by their names"},
 		{"unscraped", []recorded{{name: a, owner: "api"}, {name: b, owner: "api", unscraped: true}}, "", 2, 2, `no reading, such as "unscraped/` + b},
 		{"one-container", sidecar, "app", .5, 2, ""},

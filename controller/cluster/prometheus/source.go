@@ -147,9 +147,7 @@ func (s *Source) chunks(ctx context.Context, names *cluster.Names, from, to time
 	for _, w := range names.Workloads {
 		namespaces[w.Ref.Namespace] = true
 	}
-	if n := len(namespaces); n == 0 {
-		return nil
-	} else if n <= maxNamed {
+	if n := len(namespaces); n > 0 && n <= maxNamed {
 		r.in = s.within(slices.Sorted(maps.Keys(namespaces)))
 	}
 	length, most := max(FirstChunk.Truncate(step), step), Chunk
@@ -195,7 +193,7 @@ func (s *Source) Sizes(ctx context.Context, at time.Time) (map[schemas.Component
 	const step = schemas.DefaultStep
 	out, names := map[schemas.ComponentID]Size{}, *all
 	names.Workloads, names.Metrics = maps.Clone(all.Workloads), nil
-	for back := time.Duration(0); back <= 72*time.Hour && err == nil; back += 6 * time.Hour {
+	for back := time.Duration(0); back <= 72*time.Hour && err == nil && len(names.Workloads) > 0; back += 6 * time.Hour {
 		to := at.Add(-back).Truncate(interval)
 		err = s.chunks(ctx, &names, to.Add(-step), to, step, true, func(c *chunk) error {
 			for id, x := range c.components {
@@ -281,8 +279,8 @@ func (s *Source) named(ctx context.Context) (*cluster.Names, error) {
 
 // needs has the metrics that a measurement requires, and the remedy if one is missing.
 var needs = []struct{ metric, labels, remedy string }{
-	{"container_cpu_usage_seconds_total", `pod!="",container!="",container!="POD"`, fromKubelets},
-	{"container_memory_working_set_bytes", `pod!="",container!="",container!="POD"`, fromKubelets},
+	{"container_cpu_usage_seconds_total", `pod!="",container!="POD"`, fromKubelets},
+	{"container_memory_working_set_bytes", `pod!="",container!="POD"`, fromKubelets},
 	{"kube_pod_owner", ofPods, fromState},
 	{"kube_replicaset_owner", `replicaset!=""`, fromState},
 	{"kube_pod_status_ready", ofPods, fromState},

@@ -215,9 +215,9 @@ func TestABackfillIsGentle(t *testing.T) {
 	for _, tt := range []struct {
 		workloads, queries int // the queries are those for 60 hours
 	}{
-		{0, 4 * 10},
-		{100, 4 * 12},
-		{1000, 11 * 12},
+		{0, 4 * 11},
+		{100, 4 * 13},
+		{1000, 11 * 13},
 	} {
 		t.Run(fmt.Sprintf("%d workloads", tt.workloads), func(t *testing.T) {
 			var series []string

@@ -57,7 +57,7 @@ var scenes = []scene{
 	{name: "at-limit", pods: []member{{longAgo, .6, ""}}, limit: .6, demand: .78, request: .5},
 	{name: "throttled", pods: []member{warm}, limit: .6, throttled: .8, demand: .6 / schemas.AtLimit, request: .5},
 	{name: "sidecar", pods: []member{warm}, sidecar: true, demand: .5, request: .75},
-	{name: "pod-level", pods: []member{warm}, podLevel: true, demand: .4, request: 2},
+	{name: "pod-level", pods: []member{warm}, podLevel: true, limit: 3, demand: .4, request: 2},
 	{name: "asleep", demand: 0, request: .5},
 }
 
@@ -66,13 +66,13 @@ func (s *scene) objects(start time.Time, minute int) string {
 	at := func(m int) string { return start.Add(time.Duration(m) * time.Minute).Format(time.RFC3339) }
 	spec, sidecar := "containers: [{name: app, resources: {requests: {cpu: 500m}}}]", ""
 	switch {
-	case s.limit > 0:
+	case s.limit > 0 && !s.podLevel:
 		spec = strings.Replace(spec, "requests", fmt.Sprintf("limits: {cpu: '%g'}, requests", s.limit), 1)
 	case s.sidecar:
 		spec += ", initContainers: [{name: setup, resources: {requests: {cpu: 4}}}, {name: mesh, restartPolicy: Always, resources: {requests: {cpu: 250m}}}]"
 		sidecar = ", {name: mesh, usage: {cpu: 100m, memory: 1M}}"
 	case s.podLevel:
-		spec += ", resources: {requests: {cpu: 2}}"
+		spec += ", resources: {requests: {cpu: 2}, limits: {cpu: 3}}"
 	}
 	out := fmt.Sprintf(`apiVersion: apps/v1
 kind: Deployment
@@ -145,7 +145,7 @@ func (s *scene) scrape(w *bufio.Writer, start time.Time) {
 			counter("container_cpu_usage_seconds_total", app, p.cores)
 			gauge("container_memory_working_set_bytes", app, 1e6)
 		}
-		if s.limit > 0 {
+		if s.limit > 0 && !s.podLevel {
 			gauge("kube_pod_container_resource_limits", app+`,resource="cpu"`, s.limit)
 			counter("container_cpu_cfs_periods_total", app, 10)
 			counter("container_cpu_cfs_throttled_periods_total", app, 10*s.throttled)

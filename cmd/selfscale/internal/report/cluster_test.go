@@ -97,7 +97,7 @@ func server(t *testing.T, queries *atomic.Int32) string {
 }
 
 // The numbers of queries for the first hour, which has those for the owners of pods, and for a day.
-const anHour, aDay = 11, 9
+const anHour, aDay = 12, 10
 
 // clusters are those of a server whose pods have the label cluster.
 const clusters = `{"metric":{"cluster":"eu-1"},"value":[0,"7"]}`
