@@ -32,6 +32,8 @@ type Decision struct {
 	MinReplicas      int32             `json:"minReplicas" doc:"The floor: the highest one until the next decision. Without a usable forecast, it is the operator's own minReplicas"`
 	Moves            []Move            `json:"moves,omitempty" doc:"The floors until the decision expires, in the order of time, if the controller changes the floor between runs"`
 	Live             *Live             `json:"live,omitempty" doc:"Present if the controller may raise the floor by the usage of the last minutes"`
+	Memory           *PodMemory        `json:"memory,omitempty" doc:"Which part of the memory counts; absent if memory takes no part, or if the number of pods is unknown"`
+	Plateau          *Plateau          `json:"plateau,omitempty" doc:"Present while the autoscaler keeps its own target, because the pods went flat under a raised one"`
 	MaxReplicas      int32             `json:"maxReplicas" doc:"The ceiling"`
 	Reason           schemas.Reason    `json:"reason" doc:"The reason, as a code" example:"FloorRaised"`
 	Message          string            `json:"message,omitempty" doc:"The reason, as a sentence"`
@@ -70,6 +72,18 @@ type Mixture struct {
 	Weights   map[string]float64 `json:"weights" doc:"The weight of each forecaster. Together, they are 1"`
 	Days      int                `json:"days" doc:"The number of days on which the forecasters were compared"`
 	Lost      int                `json:"lost" doc:"The number of the last days on which the network was worse than the others"`
+}
+
+// PodMemory says how the memory of a component depends on its pods and on its work.
+type PodMemory struct {
+	Own     float64 `json:"own" doc:"What each pod holds whatever the load, in bytes"`
+	PerCore float64 `json:"perCore,omitempty" doc:"What comes with the work, in bytes for each core of the CPU demand"`
+}
+
+// Plateau is a CPU usage that pods may be unable to exceed.
+type Plateau struct {
+	Cores float64   `json:"cores" doc:"The usage of one pod"`
+	At    time.Time `json:"at" doc:"When it went flat"`
 }
 
 // Live has the terms of live floors.
@@ -126,6 +140,7 @@ func NewDecision(d *schemas.Decision) Decision {
 	policy := NewPolicy(&d.Policy)
 	w := Decision{
 		Component: ComponentID(d.Component), Time: d.Time, Run: d.Run, Policy: &policy, Profile: d.Profile, Formula: string(d.Formula), Model: d.Model,
+		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau),
 		From: d.From, To: d.To, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince,
 		MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Reason: d.Reason, Message: d.Message, Expires: d.Expires, Applied: d.Applied, Replay: d.Replay, Advice: d.Advice, AdviceCommand: d.AdviceCommand,
 	}
