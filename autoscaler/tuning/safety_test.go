@@ -68,13 +68,13 @@ func TestATargetStaysBelowWhatPodsHaveReached(t *testing.T) {
 
 func TestAWindowThatCannotBeGivenBackIsNeverShort(t *testing.T) {
 	for _, keeps := range []bool{false, true} {
-		p := past(func(at time.Time) float64 { // a quarter of each hour is busy
-			if at.Minute() < 15 {
-				return 3 * steady(at)
+		p := past(func(at time.Time) float64 { // a third of the time is somewhat busier
+			if at.Minute()%30 < 10 {
+				return 10.2
 			}
-			return steady(at)
+			return 8.4
 		})
-		p.KeepsWindow = keeps
+		p.KeepsWindow, p.MaxTarget = keeps, .7
 		if c := chosen(t, p, tuning.Balanced); schemas.NeedsFloors(c.Best.StabilizationSeconds) == keeps {
 			t.Errorf("the autoscaler keeps its window: %t; the best is %+v", keeps, c.Best)
 		}

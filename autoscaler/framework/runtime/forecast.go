@@ -172,7 +172,7 @@ func (f *Framework) answers(ctx context.Context, state *framework.CycleState, c 
 				answer.Forecasters = slices.Repeat([]string{p.Name()}, len(bands))
 				answer = atLevels(answer, schemas.DefaultLevels())
 				if len(f.scorers) == 0 {
-					return extendPeaks(answer, series), notes, nil
+					return extendPeaks(answer, c), notes, nil
 				}
 				answers = append(answers, answer)
 				continue
@@ -191,7 +191,7 @@ func (f *Framework) answers(ctx context.Context, state *framework.CycleState, c 
 	if !st.IsSuccess() {
 		return nil, notes, st
 	}
-	return extendPeaks(compose(answers, winners, bands), series), notes, nil
+	return extendPeaks(compose(answers, winners, bands), c), notes, nil
 }
 
 // checkAnswer reports a forecast that is not an answer to what was asked, or

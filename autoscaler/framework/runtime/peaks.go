@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -13,8 +14,10 @@ const peakDays = 7
 // extendPeaks continues the peaks of a forecast to its end, so that a plan covers them all day.
 // Forecasters know those of the first hours. A later one is as far above its mean as it usually
 // was at that time of the day.
-func extendPeaks(f *schemas.Forecast, s *schemas.Series) *schemas.Forecast {
-	if f.PeakSteps() == 0 || s.Max == nil {
+func extendPeaks(f *schemas.Forecast, c *framework.Candidate) *schemas.Forecast {
+	s := c.Series[f.Resource]
+	unused := f.Resource == schemas.Memory && (!c.Policy.Names(schemas.Memory) || c.Pods != nil) // by floors; peaks fill the store
+	if f.PeakSteps() == 0 || s.Max == nil || unused {
 		return f
 	}
 	day := schemas.StepsPerDay(s.Step)
