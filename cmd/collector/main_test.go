@@ -31,8 +31,16 @@ func TestScripts(t *testing.T) { scripttest.RunWithCluster(t) }
 func TestPrometheusFillsTheTable(t *testing.T) {
 	var scoped atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.Contains(r.FormValue("query"), `namespace=~"shop|bank"`) {
+		if strings.Contains(r.FormValue("query"), `namespace=~"shop"`) {
 			scoped.Add(1)
+		}
+		if strings.HasSuffix(r.URL.Path, "/query") {
+			fmt.Fprint(w, `{"status":"success","data":{"resultType":"vector","result":[]}}`)
+			return
+		}
+		if strings.Contains(r.FormValue("query"), "kube_pod_deletion") {
+			fmt.Fprint(w, `{"status":"success","data":{"resultType":"matrix","result":[]}}`)
+			return
 		}
 		number := func(name string) int64 {
 			f, err := strconv.ParseFloat(r.FormValue(name), 64)
@@ -45,7 +53,7 @@ func TestPrometheusFillsTheTable(t *testing.T) {
 		for at := number("start"); at <= number("end"); at += max(1, number("step")) {
 			values = append(values, fmt.Sprintf(`[%d,"2"]`, at))
 		}
-		fmt.Fprintf(w, `{"status":"success","data":{"resultType":"matrix","result":[{"metric":{"namespace":"shop","owner_kind":"Deployment","owner_name":"web"},"values":[%s]}]}}`, strings.Join(values, ","))
+		fmt.Fprintf(w, `{"status":"success","data":{"resultType":"matrix","result":[{"metric":{"namespace":"shop","pod":"a","container":"a","owner_kind":"Deployment","owner_name":"web"},"values":[%s]}]}}`, strings.Join(values, ","))
 	}))
 	defer server.Close()
 	cluster := clustertest.New(t, clustertest.Kinds()...)

@@ -48,10 +48,12 @@ func commands() cli.Commands {
 		},
 		Report: func(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 			memory.Within(ctx, reportBytes)
+			memory.Ample()
 			return report.Run(ctx, o, c)
 		},
 		Replay: func(ctx context.Context, o cli.ReplayOptions, c cli.Console) error {
 			memory.Within(ctx, reportBytes)
+			memory.Ample()
 			return report.Replay(ctx, o, c)
 		},
 		Run: func(ctx context.Context, o cli.RunOptions, c cli.Console) error {

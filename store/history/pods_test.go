@@ -171,7 +171,7 @@ func TestLimits(t *testing.T) {
 }
 
 func TestARowWithoutANameStopsNoOther(t *testing.T) {
-	f, err := history.Read(t.Context(), "testdata/refused/null_name.parquet", history.Options{})
+	f, err := history.Read(t.Context(), "testdata/shapes/null_name.parquet", history.Options{})
 	if err != nil || f.Rows != 4 || !strings.Contains(fmt.Sprint(f.Notes), "no valid name") {
 		t.Errorf("%+v, %v; want 4 rows and a note", f, err)
 	}

@@ -1,10 +1,10 @@
 package prometheus
 
 import (
-	"slices"
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/prometheus/common/model"

@@ -33,10 +33,11 @@ type state struct {
 
 // container has the series of a container.
 type container struct {
-	// cpu is its total, and processors the sum of series for single ones.
-	cpu, processors course
-	runs            bool // for as long as the pod
-	amounts         map[amount][]model.SamplePair
+	// cpu is its total. Processors has series for single ones, by their names.
+	cpu        course
+	processors map[model.LabelValue]course
+	runs       bool // for as long as the pod
+	amounts    map[amount][]model.SamplePair
 }
 
 // amount is a request or a limit.
@@ -51,7 +52,7 @@ func (p *pod) counts(container string) bool { return p.only == "" || p.only == c
 
 func (p *pod) container(name string) *container {
 	if p.containers[name] == nil {
-		p.containers[name] = &container{amounts: map[amount][]model.SamplePair{}}
+		p.containers[name] = &container{processors: map[model.LabelValue]course{}, amounts: map[amount][]model.SamplePair{}}
 	}
 	return p.containers[name]
 }
@@ -62,7 +63,10 @@ func (c *chunk) takeCPU(p *pod, x *model.SampleStream) {
 	case cpu == "" || cpu == "total":
 		c.join(&p.container(name).cpu, x, math.Max)
 	default:
-		c.add(&p.container(name).processors, x)
+		of := p.container(name)
+		one := of.processors[cpu]
+		c.join(&one, x, math.Max)
+		of.processors[cpu] = one
 	}
 }
 
@@ -141,16 +145,27 @@ func (p *pod) addUp(minutes int) {
 	p.cpu = slices.Repeat(course{math.NaN()}, minutes)
 	for _, name := range slices.Sorted(maps.Keys(p.containers)) {
 		of := p.containers[name]
-		for i := range minutes {
-			v := of.cpu.at(i)
-			if math.IsNaN(v) {
-				v = of.processors.at(i)
+		if len(of.processors) > 0 {
+			sum := slices.Repeat(course{math.NaN()}, minutes)
+			for _, cpu := range slices.Sorted(maps.Keys(of.processors)) {
+				sum.add(of.processors[cpu])
 			}
-			if !p.cpu.has(i) {
-				p.cpu[i] = v
-			} else if !math.IsNaN(v) {
-				p.cpu[i] += v
+			for i, v := range of.cpu {
+				if of.cpu.has(i) {
+					sum[i] = v
+				}
 			}
+			of.cpu = sum
+		}
+		p.cpu.add(of.cpu)
+	}
+}
+
+// add adds the known values of another course.
+func (c course) add(other course) {
+	for i, v := range other {
+		if !math.IsNaN(v) {
+			c[i] = orZero(c[i]) + v
 		}
 	}
 }
@@ -170,7 +185,7 @@ func (p *pod) amount(a amount, at model.Time, i int) (v float64, lacking string)
 			own = value
 			continue
 		}
-		if all += value; of.runs || p.states[i].readyFor > warmMinutes && (of.cpu.has(i) || of.processors.has(i)) {
+		if all += value; of.runs || p.states[i].readyFor > warmMinutes && of.cpu.has(i) {
 			if v += value; len(values) == 0 {
 				lacking = max(lacking, name)
 			}

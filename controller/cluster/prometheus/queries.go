@@ -47,25 +47,31 @@ func (s selector) cgroups() string {
 
 // kubelet returns a function of a metric of cAdvisor. Of several series about one thing, as from
 // two jobs or two servers, the highest counts.
-func (s selector) kubelet(by, function, metric string) string {
-	return fmt.Sprintf(`max by (%s) (%s(%s{%s%s}[%s]))`, by, function, metric, s.cgroups(), s.in, promDuration(s.usageWindow()))
+func (s selector) kubelet(function, metric string) string {
+	return fmt.Sprintf(`max by (%s) (%s(%s{%s%s}[%s]))`, byContainer, function, metric, s.cgroups(), s.in, promDuration(s.usageWindow()))
 }
 
 // state returns the present value of a metric of kube-state-metrics.
 func (s selector) state(by, metric, labels string) string {
-	return fmt.Sprintf(`max by (%s) (last_over_time(%s{%s%s}[%s]))`, by, metric, labels, s.in, promDuration(s.stateWindow()))
+	return fmt.Sprintf(`max by (%s) (%s)`, by, s.each(metric, labels))
+}
+
+// each is [selector.state] of each series. It takes a server half as long.
+func (s selector) each(metric, labels string) string {
+	return fmt.Sprintf(`last_over_time(%s{%s%s}[%s])`, metric, labels, s.in, promDuration(s.stateWindow()))
 }
 
 func (s *Source) queries(of selector, step time.Duration, requests bool) []Query {
 	out := []Query{
-		{of.kubelet(byContainer+", cpu", "irate", "container_cpu_usage_seconds_total"), interval, (*chunk).takeCPU},
-		{of.state(byPod, "kube_pod_status_ready", `condition="true",`+ofPods), interval, func(c *chunk, p *pod, x *model.SampleStream) { c.add(&p.ready, x) }},
-		{of.state(byPod, "kube_pod_status_phase", `phase=~"Pending|Running",`+ofPods), interval, func(c *chunk, p *pod, x *model.SampleStream) { c.add(&p.phase, x) }},
-		{of.state(byPod, "kube_pod_deletion_timestamp", ofPods), interval, func(c *chunk, p *pod, x *model.SampleStream) { c.add(&p.deleted, x) }},
+		// Fewer digits halve the answer.
+		{fmt.Sprintf(`round(irate(container_cpu_usage_seconds_total{%s%s}[%s]), 0.00001)`, of.cgroups(), of.in, promDuration(of.usageWindow())), interval, (*chunk).takeCPU},
+		{of.each("kube_pod_status_ready", `condition="true",`+ofPods), interval, func(c *chunk, p *pod, x *model.SampleStream) { c.add(&p.ready, x) }},
+		{of.each("kube_pod_status_phase", `phase=~"Pending|Running",`+ofPods) + " > 0", interval, func(c *chunk, p *pod, x *model.SampleStream) { c.add(&p.phase, x) }},
+		{of.each("kube_pod_deletion_timestamp", ofPods), interval, func(c *chunk, p *pod, x *model.SampleStream) { c.add(&p.deleted, x) }},
 		{of.specs(requests), step, (*chunk).takeSpec},
 	}
 	if !s.opts.WithoutMemory {
-		out = append(out, Query{of.kubelet(byContainer, "last_over_time", "container_memory_working_set_bytes"), interval, func(c *chunk, p *pod, x *model.SampleStream) {
+		out = append(out, Query{of.kubelet("last_over_time", "container_memory_working_set_bytes"), interval, func(c *chunk, p *pod, x *model.SampleStream) {
 			if p.counts(string(x.Metric["container"])) {
 				c.add(&p.memory, x)
 			}
@@ -98,7 +104,7 @@ func (s selector) specs(requests bool) string {
 // throttling returns the query for the share of the periods in which a container was throttled.
 func (s selector) throttling() Query {
 	return Query{
-		s.kubelet(byContainer, "irate", "container_cpu_cfs_throttled_periods_total") + " / " + s.kubelet(byContainer, "irate", "container_cpu_cfs_periods_total") + " > 0.05",
+		s.kubelet("irate", "container_cpu_cfs_throttled_periods_total") + " / " + s.kubelet("irate", "container_cpu_cfs_periods_total") + " > 0.05",
 		interval, func(c *chunk, p *pod, x *model.SampleStream) {
 			if p.counts(string(x.Metric["container"])) {
 				c.join(&p.throttled, x, func(a, b float64) float64 { return max(a, b) })

@@ -35,7 +35,7 @@ func (s scrapes) lag() int {
 // probe measures the scrapes at a few times of a period. What it does not find stays as it was.
 func (r *reader) probe(ctx context.Context, from, to time.Time) error {
 	const look = 20 * time.Minute
-	every := max(to.Sub(from)/4, r.step).Truncate(interval)
+	every := max(to.Sub(from)/2, r.step).Truncate(interval)
 	distances := func(whole bool) question {
 		s := r.share(0, r.shares)
 		s.wholePods = whole

@@ -66,6 +66,10 @@ func (p recorded) write(w *bufio.Writer, namespace string, start time.Time) {
 func TestServersAsTheyAreRun(t *testing.T) {
 	const a, b = "api-6c8d7f5b94-k2vxq", "api-6c8d7f5b94-zt7wn"
 	sidecar := []recorded{{name: a, owner: "api", parts: []string{`,container="app"`, `,container="mesh"`}}}
+	var many []recorded // more than VictoriaMetrics gives at once
+	for i := range 30 {
+		many = append(many, recorded{name: fmt.Sprint("api-", i), owner: "api", every: 120})
+	}
 	shapes := []struct {
 		name           string
 		pods           []recorded
@@ -83,6 +87,7 @@ func TestServersAsTheyAreRun(t *testing.T) {
 		{"unscraped", []recorded{{name: a, owner: "api"}, {name: b, owner: "api", unscraped: true}}, "", 2, 2, `no reading, such as "unscraped/` + b},
 		{"one-container", sidecar, "app", .5, 2, ""},
 		{"unknown-sidecar", sidecar, "", 1, 0, a + `/mesh" have no CPU request`},
+		{"many", many, "", 30, 2, ""},
 		{"pair", []recorded{{name: a, owner: "api", labels: `,twin="a"`}, {name: a, owner: "api", labels: `,twin="b"`}}, "", 1, 2, ""},
 		{"shards", []recorded{{name: a, owner: "api", target: `,instance="a"`}, {name: b, owner: "api", target: `,instance="b"`}}, "", 2, 2, ""},
 		{"clusters", []recorded{{name: a, owner: "api", labels: `,fleet="a"`}, {name: b, owner: "api", labels: `,fleet="b"`}}, "", 0, 0, "--prometheus-label fleet=a"},
@@ -121,5 +126,5 @@ func TestServersAsTheyAreRun(t *testing.T) {
 				t.Errorf("%s: requests %v, %v; want %v", tt.name, requests, err, tt.request)
 			}
 		}
-	}, "-search.maxPointsPerTimeseries=50")
+	}, "-search.maxPointsPerTimeseries=50", "-search.maxUniqueTimeseries=24")
 }

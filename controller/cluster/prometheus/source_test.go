@@ -100,7 +100,7 @@ func matrix(values ...string) string {
 }
 
 // isCPU reports whether a query is that for the usage of CPU.
-func isCPU(query string) bool { return strings.Contains(query, "cpu) (irate(") }
+func isCPU(query string) bool { return strings.Contains(query, "round(irate(") }
 
 func collect(t *testing.T, s *prometheus.Source, from, to time.Time) ([]schemas.Sample, error) {
 	var out []schemas.Sample
@@ -121,7 +121,7 @@ func TestTheQueriesAreAsDocumented(t *testing.T) {
 	}
 	queries := s.Queries(step)
 	for i, parts := range [][]string{
-		{`max by (namespace, pod, container, cpu) (irate(container_cpu_usage_seconds_total{container!="",container!="POD",namespace=~"a|b\\.c"}[2m30s]))`},
+		{`round(irate(container_cpu_usage_seconds_total{container!="",container!="POD",namespace=~"a|b\\.c"}[2m30s])`},
 		{`last_over_time(kube_pod_status_ready{condition="true",`, `namespace=~"a|b\\.c"}[1m16s])`},
 	} {
 		for _, want := range parts {

@@ -227,5 +227,5 @@ func TestServersAndTheSamplerAgree(t *testing.T) {
 		if diff := cmp.Diff(want, suite(t, source), alike); diff != "" {
 			t.Errorf("samples (-sampler +server):\n%s", diff)
 		}
-	}, "-search.maxUniqueTimeseries=14")
+	})
 }

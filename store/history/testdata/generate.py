@@ -59,20 +59,20 @@ con.execute("CREATE TABLE usage AS SELECT * FROM read_csv('usage.csv')")
 con.execute("COPY usage TO 'duckdb.parquet' (FORMAT parquet)")
 
 
-def broken(name, **columns):
+def broken(name, folder="refused", **columns):
     """Writes a file whose columns differ from usage.csv's in the given way."""
     arrays = pa.Table.from_pandas(usual, preserve_index=False)
     for column, values in columns.items():
         at = arrays.schema.get_field_index(column)
         arrays = arrays.set_column(at, column, values)
-    pq.write_table(arrays, f"refused/{name}.parquet")
+    pq.write_table(arrays, f"{folder}/{name}.parquet")
 
 
 broken("infinite", memory=pa.array([1.0, 1.0, 1.0, float("inf"), 1.0]))
 broken("negative", replicas=pa.array([3, -1, 3, 1, 4]))
 broken("null_time", time=pa.array([None] * 5, pa.timestamp("us", "UTC")))
 broken("repeated", time=pa.array([1709942407] * 5, pa.timestamp("s", "UTC")))
-broken("null_name", component=pa.array(["cart", None, "cart", "db", "cart"]))
+broken("null_name", component=pa.array(["cart", None, "cart", "db", "cart"]), folder="shapes")
 broken("nested", cpu=pa.array([[1.0], [2.0], [3.0], [4.0], [5.0]]))
 # An encoding that the reader does not know: it must say so.
 con.execute("COPY usage TO 'refused/duckdb_v2.parquet' (FORMAT parquet, PARQUET_VERSION v2)")

@@ -69,7 +69,7 @@ func server(t *testing.T, queries *atomic.Int32) string {
 			}
 			return int64(v)
 		}
-		cpu := strings.Contains(query, "cpu) (irate(")
+		cpu := strings.Contains(query, "round(irate(")
 		if strings.Contains(query, "container_memory") {
 			t.Errorf("asked for %s", query)
 		}
