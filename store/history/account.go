@@ -124,7 +124,7 @@ func (g *gatherer) notes() []string {
 			g.account.skip("only the lower of two rows of a pod at one time", c.id.String())
 		}
 	}
-	text := fmt.Sprintf("Read %s: %s; ", g.name, g.account.form)
+	text := "Read " + g.account.form + "; "
 	switch {
 	case g.valuesAreMemory():
 		text += "values are memory in bytes; "

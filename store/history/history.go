@@ -104,6 +104,8 @@ type Summary struct {
 	CPULimit float64
 	// Known is the length of all buckets with a row.
 	Known time.Duration
+	// CPU says that a row has its CPU.
+	CPU bool
 }
 
 // Summaries returns the components, sorted.
@@ -111,7 +113,7 @@ func (f *File) Summaries() []Summary {
 	out := make([]Summary, len(f.components))
 	for i, c := range f.components {
 		last := c.buckets[len(c.buckets)-1]
-		out[i] = Summary{c.id, c.requests(f.requests), orZero(c.cpuLimit.newest()), time.Duration(last.at+last.end-last.first) * f.Step}
+		out[i] = Summary{c.id, c.requests(f.requests), orZero(c.cpuLimit.newest()), time.Duration(last.at+last.end-last.first) * f.Step, c.cpu.count != nil}
 	}
 	return out
 }

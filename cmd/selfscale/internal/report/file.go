@@ -58,7 +58,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 			w.Left = "the file has less than a day of it"
 		}
 	}
-	if len(all) == 0 {
+	if len(all) == 0 && slices.ContainsFunc(components, func(x history.Summary) bool { return x.CPU }) {
 		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: the usage of a component must cover at least 3 whole days, but none has the rows of one, from %s to %s",
 			in.Source, file.From.Format(time.DateOnly), file.To.Format(time.DateOnly))
 	}
