@@ -118,7 +118,7 @@ const (
 // lower number. If that of the newest choice does, too, spare changes the choice, and returns
 // the number. It otherwise returns 0.
 func spare(w *Workload, own *tuning.Review, from time.Time, price tuning.Price, days []walk, next *schemas.Choice) (int32, error) {
-	if next == nil {
+	if next == nil || w.MemoryBlocks() {
 		return 0, nil
 	}
 	low := nightly(w, from)

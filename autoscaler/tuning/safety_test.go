@@ -81,6 +81,17 @@ func TestAWindowThatCannotBeGivenBackIsNeverShort(t *testing.T) {
 	}
 }
 
+func TestNoSettingSavesPodsThatMemoryKeeps(t *testing.T) {
+	p := past(office)
+	w := &p.Workload
+	p.Series, w.Memory, w.Requests[schemas.Memory], w.Utilization[schemas.Memory] = nil, &schemas.PodMemory{Own: 75}, 100, .8
+	w.Demand[schemas.Memory] = replay.Trace{Start: today.Add(-7 * day), Values: make([]float64, 7*24*60)}
+	p.Before = &schemas.Choice{Reached: schemas.Level{Cores: .5, At: today}}
+	if c := chosen(t, p, tuning.Balanced); c.Tunes() {
+		t.Errorf("the best is %+v, want the user's own settings", c.Best)
+	}
+}
+
 func TestAStartHasAPrice(t *testing.T) {
 	alone := schemas.Outcome{Hours: 100}
 	if got := tuning.Balanced.Cost(&schemas.Outcome{Hours: 100, Starts: 90}, &alone); math.Abs(got-103) > 1e-9 {
@@ -97,11 +108,11 @@ func TestAReplayedForecastKnowsTheLastBuckets(t *testing.T) {
 		return 3 * steady(at)
 	})
 	floors := map[time.Duration]int32{}
-	p.ForecastEvery = 30 * time.Minute
+	p.ForecastEvery = time.Hour
 	if err := p.Review(today).Minutes(&schemas.Outcome{Quantile: .9}, func(m *replay.Minute) { floors[m.Start.Sub(rise)] = m.MinReplicas }); err != nil {
 		t.Fatal(err)
 	}
-	if before, after := floors[29*time.Minute], floors[32*time.Minute]; after < before+2 {
+	if before, after := floors[59*time.Minute], floors[62*time.Minute]; after < before+2 {
 		t.Errorf("the first forecast after a rise takes the floor from %d to %d, want a rise", before, after)
 	}
 }

@@ -220,6 +220,9 @@ func (p *Past) others(own setting, reached float64) []setting {
 	if own.target == 0 {
 		return nil // a target would be a new metric for the autoscaler
 	}
+	if p.Workload.MemoryBlocks() {
+		return nil // the pods that are there would stay
+	}
 	var out []setting
 	// The highest target is mostly the cheapest one. After it, the search gives up on others early.
 	for _, target := range append(p.targets(own.target, reached), own.target) {

@@ -150,7 +150,7 @@ func (x *trial) report(t *testing.T, id schemas.ComponentID) *savings.Saving {
 	usage, setup := x.twins.Measured(id, x.days*dayLong)
 	w, err := replay.Describe(setup, schemas.DefaultPolicy(), usage)
 	check(t, err)
-	s, err := savings.Of(&savings.Workload{Workload: *w, Live: true}, demo.ReplayStart.Add(7*day), x.twins.Now(), tuning.Balanced)
+	s, err := savings.Of(&savings.Workload{Workload: *w, Replicas: replay.Trace{Start: usage.Start, Values: usage.Pods}, Live: true}, demo.ReplayStart.Add(7*day), x.twins.Now(), tuning.Balanced)
 	check(t, err)
 	return s
 }

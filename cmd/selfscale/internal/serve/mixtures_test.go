@@ -48,7 +48,8 @@ func mixture(seed int, recorded []sim.Workload) (sim.Workload, string) {
 		w.Utilization[schemas.Memory] = .8
 	}
 	w.CPULimit = request * max(1, pods.Capacity) * oneOf(r, 0., 0, 1, 2)
-	w.MinReplicas, w.StartUp = oneOf[int32](r, 1, 2, 4), oneOf(r, 30*time.Second, 2*time.Minute, 5*time.Minute)
+	// Above 3, the report may count on a lower minReplicas, which only the user can set.
+	w.MinReplicas, w.StartUp = oneOf[int32](r, 1, 2, 3), oneOf(r, 30*time.Second, 2*time.Minute, 5*time.Minute)
 	window := oneOf(r, 0, 0, 0, 10*time.Minute)
 	if window > 0 {
 		w.StabilizeDown(window)
@@ -82,7 +83,7 @@ func TestClosedLoopWithMixtures(t *testing.T) {
 		if with > alone+10 || cost > said+10 {
 			tell, verdict = t.Errorf, "WORSE"
 		}
-		tell("%s %s: %d bad minutes, alone %d (reported %d); %+.1f %%, reported %+.1f %%; %s", verdict, w.Component, with, alone, report.Today.UnderProvisionedMinutes, cost, said, described[i])
+		tell("%s %s: %d bad minutes, alone %d (reported %d, match %d %%); %+.1f %%, reported %+.1f %%; %s", verdict, w.Component, with, alone, report.Today.UnderProvisionedMinutes, 100*report.Match.Near/report.Match.Compared, cost, said, described[i])
 		harm, dearer, sum, sumAlone = max(harm, with-alone), max(dearer, cost-said), sum+with, sumAlone+alone
 	}
 	t.Logf("FIGURE %d mixtures: %d bad minutes, alone %d; the worst has %+d, and the dearest is %+.1f points from its report", len(all), sum, sumAlone, harm, dearer)

@@ -147,7 +147,7 @@ func (q *quick) review(now time.Time) {
 	check(q.t, daily.Write(ctx, q.store, "test", q.night))
 	for i, c := range q.night.Components {
 		if *nights && c.Choice != nil && c.Balance != nil {
-			q.t.Logf("%s %s: balance %v, alone %v; plateau %v; next %v, alone %v; %s", q.night.Day.Format("01-02"), c.ID, c.Balance.With, c.Balance.Alone, q.decisions[i].Plateau, c.Choice.Best, c.Choice.Alone, c.Choice.Worse)
+			q.t.Logf("%s %s: balance %v, alone %v, %d minutes match; plateau %v; next %v, alone %v; %s", q.night.Day.Format("01-02"), c.ID, c.Balance.With, c.Balance.Alone, c.Balance.Matched, q.decisions[i].Plateau, c.Choice.Best, c.Choice.Alone, c.Choice.Worse)
 		}
 	}
 }
