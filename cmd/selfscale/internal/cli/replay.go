@@ -113,7 +113,7 @@ func readPolicy(path string) (TriedPolicy, error) {
 		return out, err
 	}
 	if len(data) > 1<<20 {
-		return out, schemas.Errorf(schemas.CodeInvalidConfig, "%s must have at most 1 MiB, but has more", path)
+		return out, schemas.Errorf(schemas.CodeInvalidConfig, "%s must be a %s of at most 1 MiB, but is larger", path, v1alpha1.Kind)
 	}
 	if err := yaml.UnmarshalStrict(data, &out.ScalingPolicy); err != nil {
 		return out, schemas.Errorf(schemas.CodeInvalidConfig, "%s must be a %s: %w", path, v1alpha1.Kind, err)
