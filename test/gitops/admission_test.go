@@ -69,6 +69,7 @@ func TestPolicyAndWebhookAgree(t *testing.T) {
 		{"a removed behavior", []step{patched(`{"spec":{"behavior":null}}`)}, "12 80 0", "2 60 0"},
 		{"a lower maximum alone", []step{patched(`{"spec":{"maxReplicas":5}}`)}, "5 80 60", "2 60 300"},
 		{"a lower maximum with an echo", []step{applied("tool", 12, 5, 60, 300)}, "5 80 60", "2 60 300"},
+		{"the largest maximum", []step{patched(`{"spec":{"maxReplicas":2147483647}}`)}, "12 80 60", "2 60 300"},
 		{"a replacement", []step{replaced}, "12 80 60", "2 60 300"},
 		{"removed annotations", []step{patched(`{"metadata":{"annotations":null}}`), same}, "12 80 60", "2 60 300"},
 		{"an expired record", []step{annotated(cluster.AnnotationExpires, time.Now().Add(-time.Second).UTC().Format(time.RFC3339)), same}, "2 60 300", "2 60 300"},

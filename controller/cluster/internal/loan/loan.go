@@ -124,8 +124,8 @@ func Most(o *unstructured.Unstructured) Value {
 	if o.GetKind() == "ScaledObject" {
 		field, most = "maxReplicaCount", 100
 	}
-	if n := At(o.Object, "spec", field); n >= 0 {
-		return n
+	if n, ok, _ := unstructured.NestedInt64(o.Object, "spec", field); ok && n >= 0 {
+		return Value(min(n, schemas.MaxReplicas))
 	}
 	return most
 }
