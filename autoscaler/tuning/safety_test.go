@@ -26,13 +26,15 @@ func chosen(t *testing.T, p *tuning.Past, price tuning.Price) schemas.Choice {
 // Four cores have 12 pods at 70 % and 10 at 80 %. The autoscaler cannot add any for a spike.
 func TestACheaperSettingMustNeitherBeShortNorRunHot(t *testing.T) {
 	for name, tt := range map[string]struct {
-		spike  float64
-		every  time.Duration
-		target float64
+		spike    float64
+		every    time.Duration
+		target   float64
+		capacity string
 	}{
-		"harmless": {4.8, day, .8},
-		"short":    {5.3, day, .7},
-		"hot":      {4.8, 30 * time.Minute, .7},
+		"harmless":                {4.8, day, .8, schemas.FromDefault},
+		"near a guessed capacity": {4.8, day, .7, schemas.FromTarget},
+		"short":                   {5.3, day, .7, schemas.FromDefault},
+		"hot":                     {4.8, 30 * time.Minute, .7, schemas.FromDefault},
 	} {
 		p := past(func(at time.Time) float64 {
 			if at.Sub(at.Truncate(tt.every)) == 10*time.Minute {
@@ -41,6 +43,7 @@ func TestACheaperSettingMustNeitherBeShortNorRunHot(t *testing.T) {
 			return 4
 		})
 		p.Series, p.Before = nil, &schemas.Choice{Reached: schemas.Level{Cores: .5, At: today}}
+		p.Workload.Capacity = map[schemas.Resource]schemas.Capacity{schemas.CPU: {Share: 1, From: tt.capacity}}
 		p.Workload.StabilizeDown(5 * time.Minute)
 		p.Workload.Behavior.ScaleUp.Stabilization = 5 * time.Minute
 		if c := chosen(t, p, tuning.Economy); c.Best.Target != tt.target {

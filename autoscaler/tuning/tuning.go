@@ -270,6 +270,8 @@ func (s *search) allows(o *schemas.Outcome) bool {
 		return false
 	case s.alone.Short <= calm && o.Hours > s.alone.Hours:
 		return false // there is nothing to gain for more money
+	case s.review.past.Workload.Capacity[schemas.CPU].From == schemas.FromTarget && o.Hot > s.alone.Hot+few:
+		return false // that capacity is a guess, and may be a tenth too high
 	}
 	return o.Hot <= max(s.alone.Hot, hot)
 }

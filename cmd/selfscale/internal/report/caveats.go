@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/self-scaling/self-scaling/schemas"
 )
 
 const (
@@ -47,12 +49,15 @@ func (r *Report) bargains() string {
 
 // caveats returns the notes on the capacities that were taken, and on replays that miss.
 func (r *Report) caveats() []string {
-	var notes, missed []string
+	var notes, missed, limited []string
 	taken := map[string][]string{}
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		if w.Capacity != "" {
 			taken[w.Capacity] = append(taken[w.Capacity], w.of.label())
+		}
+		if w.of.CPULimit > 0 && w.of.CPULimit <= w.of.Requests[schemas.CPU] && 7*w.Today.BadMinutes > calm*w.Days {
+			limited = append(limited, w.of.label())
 		}
 		if w.misses() {
 			missed = append(missed, w.of.label())
@@ -67,6 +72,9 @@ func (r *Report) caveats() []string {
 	}
 	if len(notes) > 0 && r.Workloads[0].of.capacity == nil {
 		notes[len(notes)-1] += " --peak-percent states a capacity."
+	}
+	if len(limited) > 0 {
+		notes = append(notes, fmt.Sprintf("A CPU limit hides how high the peaks of %s are. Floors that cover them can cost much more than shown.", someOf(limited)))
 	}
 	if len(missed) > 0 {
 		notes = append(notes, fmt.Sprintf("The replay misses the real pods of %s. Requests or autoscaler may have changed, or something else sets the replicas.", someOf(missed)))
