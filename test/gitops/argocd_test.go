@@ -151,7 +151,7 @@ func TestArgoCD(t *testing.T) {
 	t.Setenv("ARGOCD_GPG_ENABLED", "false")
 	t.Setenv("ARGOCD_FAKE_IN_CLUSTER", "true")
 	t.Setenv("ARGOCD_BINARY_NAME", "argocd-repo-server")
-	defer daemon(*argocd, "--address=127.0.0.1", "--port="+repository, "--metrics-address=127.0.0.1", "--metrics-port="+freePort(), "--redis=127.0.0.1:"+redis, "--disable-tls")()
+	defer daemon(*argocd, "--address=127.0.0.1", "--port="+repository, "--metrics-address=127.0.0.1", "--metrics-port="+freePort(), "--redis=127.0.0.1:"+redis, "--disable-tls", "--client-ca-path=")()
 	t.Setenv("ARGOCD_BINARY_NAME", "argocd-application-controller")
 	defer daemon(*argocd, "--namespace=argocd", "--repo-server=127.0.0.1:"+repository, "--repo-server-plaintext", "--metrics-port="+freePort(), "--redis=127.0.0.1:"+redis)()
 	time.Sleep(10 * time.Second)
