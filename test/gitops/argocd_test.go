@@ -57,7 +57,7 @@ func (a *application) manifest() string {
 	var annotations, ignored string
 	options := fmt.Sprint("ServerSideApply=", a.side == "server")
 	switch a.recipe {
-	case "diff": // that of the manual
+	case "diff": // with a server-side apply, that of the manual
 		annotations = `argocd.argoproj.io/compare-options: "ServerSideDiff=true,IncludeMutationWebhook=true"`
 	case "ignored":
 		options, ignored = options+", RespectIgnoreDifferences=true", "{group: autoscaling, kind: HorizontalPodAutoscaler, jsonPointers: [/spec/minReplicas]}"
@@ -137,7 +137,7 @@ func TestArgoCD(t *testing.T) {
 			got, sync := values(a.Manifest), status(a, "sync", "status")
 			t.Logf("floor %d: %-32s %-9s %s", floor, a.Name, sync, got)
 			want := fmt.Sprint(min(floor, a.Max), map[string]string{"advise": " 60 0", "apply": " 80 60"}[a.tuning])
-			if a.Namespace != "none" && (got != want || a.recipe == "diff" && sync != "Synced") {
+			if a.Namespace != "none" && (got != want || a.recipe == "diff" && a.side == "server" && sync != "Synced") {
 				t.Errorf("%s is %s with %s, want %s", a.Name, sync, got, want)
 			}
 		}

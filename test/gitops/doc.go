@@ -8,6 +8,9 @@
 // and use its kubectl, helm and helm4. To try another version of Kubernetes, put its programs first. Two
 // tests run only if they are asked for:
 //
-//	go test -tags gitops -run ArgoCD . -args -argocd PROGRAM -argocd-crds FOLDER   # needs git and redis-server
+//	go test -tags gitops -run ArgoCD . -args -argocd PROGRAM -argocd-crds FOLDER
 //	go test -tags gitops -run Pause . -args -selfscale PROGRAM
+//
+// Argo CD needs git, redis-server and its own git-verify-wrapper.sh in the PATH. Its controller serves
+// metrics on all interfaces, so give that test a network namespace of its own.
 package gitops
