@@ -19,7 +19,7 @@ BENCH ?= .
 SHOTS ?= bin/page
 
 .DEFAULT_GOAL := help
-.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-oracle-newest test-gitops test-modules test-demo test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-scale fuzz bench build demo generate snapshot release clean
+.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-scale fuzz bench build demo generate snapshot release clean
 
 ##@ Everyday
 
@@ -82,9 +82,6 @@ test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Debian'
 
 test-oracle: ## compare our HPA with Kubernetes' own (builds parts of Kubernetes)
 	cd test/hpaoracle && $(GO) test -count=1 -timeout 30m ./...
-
-test-oracle-newest: ## by hand: the same with the newest Kubernetes, which test/hpaoracle/newest.mod names
-	cd test/hpaoracle && $(GO) test -modfile newest.mod -count=1 -timeout 30m ./...
 
 test-gitops: ## deploy under a floor with kubectl, Helm and Flux, on an API server with the chart's admission
 	tools="$$(ARGO='$(ARGO)' $(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops .
