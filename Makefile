@@ -10,6 +10,9 @@ GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 CYCLONEDX := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.17.0
 
+# The build tags of all tests.
+TAGS := closedloop,compat,demo,e2e,gitops,load,measure,minio,page,prometheus,report,schemathesis
+
 # Where the demonstration writes, and how long each fuzz target runs.
 OUT ?= selfscale-demo
 FUZZTIME ?= 10s
@@ -19,7 +22,7 @@ BENCH ?= .
 SHOTS ?= bin/page
 
 .DEFAULT_GOAL := help
-.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-scale fuzz bench build demo generate snapshot release clean
+.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-scale fuzz bench build demo generate snapshot release clean
 
 ##@ Everyday
 
@@ -42,10 +45,8 @@ test: ## run the tests that need neither network nor server
 lint: ## check form: gofmt, vet, staticcheck, go.mod, import arrows
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "gofmt must leave these files as they are:"; echo "$$unformatted"; exit 1; fi
-	$(GO) vet ./...
-	$(GO) vet -tags compat,minio,demo,e2e,load,schemathesis,measure ./test/...
-	$(GO) vet -tags prometheus ./controller/cluster/prometheus ./cmd/selfscale/internal/report
-	$(GO) run $(STATICCHECK) ./...
+	$(GO) vet -tags $(TAGS) ./...
+	$(GO) run $(STATICCHECK) -tags $(TAGS) ./...
 	$(GO) mod tidy -diff
 	$(GO) test -count=1 ./schemas -run 'Imports|Violations'
 
@@ -93,6 +94,9 @@ test-modules: ## run the tests of the modules below this one that have their own
 test-demo: ## run the demonstration and hold its figures to what is promised
 	$(GO) test -count=1 -timeout 30m -tags demo -v ./test/demo
 
+test-closed-loop: ## run weeks against simulated real pods; by hand also LOOP='-mixtures 200' or LOOP=-whole
+	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoop' ./cmd/selfscale/internal/serve -args $(LOOP)
+
 test-page: ## drive the web page in Chromium (installed if missing on Debian); screenshots go to SHOTS=bin/page
 	@.ci/need chromium
 	cd test/page && $(GO) test -count=1 -timeout 40m -tags page -v . -args -screenshots '$(abspath $(SHOTS))'
@@ -117,7 +121,7 @@ images-twice: ## build the images again, and fail unless they are the same
 
 # The tests by hand take long, or break what the others need.
 E2E := $(GO) test -count=1 -timeout 60m -parallel 6 -tags e2e -v ./test/e2e
-BYHAND := ^Test(Faults|Scale|Balance)
+BYHAND := ^Test(Faults|Scale|Balance|Latency)
 
 e2e: ## run the tests on a real cluster: KUBECONFIG's, or that of make cluster
 	@[ -n "$$KUBECONFIG" ] || { $(MAKE) cluster && $(GO) run ./test/cluster keda; }
@@ -130,6 +134,10 @@ e2e-faults: ## by hand: kill each part of a run in its midst, on the cluster of 
 e2e-balance: ## by hand: compare a replay with real autoscalers, for most of an hour
 	@$(MAKE) cluster
 	ARGO='$(ARGO)' $(E2E) -run '^TestBalance'
+
+e2e-latency: ## by hand: real requests in three rises, beside twins under the HPA alone, for 17 minutes
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestLatency'
 
 e2e-scale: ## by hand: a thousand components and ten thousand pods, simulated
 	@$(MAKE) cluster
