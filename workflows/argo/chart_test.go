@@ -1,6 +1,7 @@
 package argo_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -38,7 +39,7 @@ func workflowTemplates(t *testing.T, pipelines []workflows.Pipeline) []*wfv1.Wor
 	}
 	tmpl := template.New(file)
 	tmpl.Funcs(template.FuncMap{
-		"fromYaml":      func(text string) (v map[string]any) { decode(text, &v); return v },
+		"fromYaml":      func(text string) (v map[string]any) { decode(cmp.Or(text, "{}"), &v); return v },
 		"fromYamlArray": func(text string) (v []any) { decode(text, &v); return v },
 		"toYaml":        encode,
 		"quote":         func(v any) string { return fmt.Sprintf("%q", v) },
