@@ -95,6 +95,17 @@ func TestNoSettingSavesPodsThatMemoryKeeps(t *testing.T) {
 	}
 }
 
+func TestAGuessedCapacityMustHaveBeenReached(t *testing.T) {
+	for reached, want := range map[float64]bool{.46: false, .5: true} {
+		p := past(func(time.Time) float64 { return 4 })
+		p.Series, p.Before = nil, &schemas.Choice{Reached: schemas.Level{Cores: reached, At: today}}
+		p.Workload.Capacity = map[schemas.Resource]schemas.Capacity{schemas.CPU: {Share: 1, From: schemas.FromTarget}}
+		if c := chosen(t, p, tuning.Balanced); c.Tunes() != want {
+			t.Errorf("pods have reached %v of 0.5 cores, and the best is %+v", reached, c.Best)
+		}
+	}
+}
+
 func TestAStartHasAPrice(t *testing.T) {
 	alone := schemas.Outcome{Hours: 100}
 	if got := tuning.Balanced.Cost(&schemas.Outcome{Hours: 100, Starts: 90}, &alone); math.Abs(got-103) > 1e-9 {

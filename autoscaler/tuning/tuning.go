@@ -223,6 +223,9 @@ func (p *Past) others(own setting, reached float64) []setting {
 	if p.Workload.MemoryBlocks() {
 		return nil // the pods that are there would stay
 	}
+	if p.guessed() && reached < p.capacity(schemas.CPU)*p.Workload.Requests[schemas.CPU] {
+		return nil // pods that cannot reach it would show no bad minute
+	}
 	var out []setting
 	// The highest target is mostly the cheapest one. After it, the search gives up on others early.
 	for _, target := range append(p.targets(own.target, reached), own.target) {
@@ -270,8 +273,8 @@ func (s *search) allows(o *schemas.Outcome) bool {
 		return false
 	case s.alone.Short <= calm && o.Hours > s.alone.Hours:
 		return false // there is nothing to gain for more money
-	case s.review.past.Workload.Capacity[schemas.CPU].From == schemas.FromTarget && o.Hot > s.alone.Hot+few:
-		return false // that capacity is a guess, and may be a tenth too high
+	case s.review.past.guessed() && o.Hot > s.alone.Hot+few:
+		return false // the true capacity may be a tenth lower
 	}
 	return o.Hot <= max(s.alone.Hot, hot)
 }
@@ -344,3 +347,6 @@ func (p *Past) perPod(r schemas.Resource, share float64) float64 {
 	}
 	return p.Workload.Within(r, share)
 }
+
+// guessed reports whether the capacity only follows from the user's target.
+func (p *Past) guessed() bool { return p.Workload.Capacity[schemas.CPU].From == schemas.FromTarget }
