@@ -12,8 +12,8 @@ import (
 const peakDays = 7
 
 // extendPeaks continues the peaks of a forecast to its end, so that a plan covers them all day.
-// Forecasters know those of the first hours. A later one is as far above its mean as it usually
-// was at that time of the day.
+// Forecasters know those of the first hours. A later one is as far above its mean as it was at that
+// time of the last days, quantile by quantile.
 func extendPeaks(f *schemas.Forecast, c *framework.Candidate) *schemas.Forecast {
 	s := c.Series[f.Resource]
 	unused := f.Resource == schemas.Memory && (!c.Policy.Names(schemas.Memory) || c.Pods != nil) // by floors; peaks fill the store
@@ -22,7 +22,7 @@ func extendPeaks(f *schemas.Forecast, c *framework.Candidate) *schemas.Forecast 
 	}
 	day := schemas.StepsPerDay(s.Step)
 	f.Peaks = slices.Grow(slices.Clip(f.Peaks), len(f.Values)-len(f.Peaks))
-	above, known := 0., make([]float64, 0, peakDays)
+	above, known := []float64{0}, make([]float64, 0, peakDays)
 	for step := f.PeakSteps(); step < f.Steps(); step++ {
 		known = known[:0]
 		for i := s.Len() + step%day - day; i >= 0 && len(known) < peakDays; i -= day {
@@ -31,10 +31,10 @@ func extendPeaks(f *schemas.Forecast, c *framework.Candidate) *schemas.Forecast 
 			}
 		}
 		if slices.Sort(known); len(known) > 0 {
-			above = known[len(known)/2]
+			above = append(above[:0], known...)
 		}
-		for _, mean := range f.Row(step) {
-			f.Peaks = append(f.Peaks, min(mean+above, f.Resource.Limit()))
+		for i, mean := range f.Row(step) {
+			f.Peaks = append(f.Peaks, min(mean+above[int(f.Levels[i]*float64(len(above)))], f.Resource.Limit()))
 		}
 	}
 	return f
