@@ -67,6 +67,9 @@ func (v *View) History(ctx context.Context, id schemas.ComponentID, from, to tim
 	if body, ok := v.histories.kept.Get(key); ok {
 		return Answer{body.([]byte), head.Number}, true, nil
 	}
+	if err := ctx.Err(); err != nil { // nobody would wait for the answer
+		return Answer{}, false, err
+	}
 	// Callers with the same question wait for the same answer, and no longer than their
 	// contexts allow.
 	result := v.histories.load.DoChan(key.String(), func() (any, error) {
