@@ -59,7 +59,8 @@ type Component struct {
 	// Floor is the current floor, if there is one, and Expires is the time at which it ends.
 	Floor   *int32
 	Expires time.Time
-	// Live is the live floor in the autoscaler. It is nil if the component may have none.
+	// Live is the live floor in the autoscaler. It is nil if the component may have none. In the
+	// [State] of mode Shadow, it is the one that mode Auto would write.
 	Live *schemas.LiveFloor
 	// Held says that the autoscaler has the record of a floor, which may be the user's own number for
 	// now. Least and Most are the user's own bounds.
@@ -77,6 +78,8 @@ type Component struct {
 	// Contest names the fields of the autoscaler that are given up, because somebody resets them again
 	// and again. It is empty if there are none.
 	Contest string
+	// MinReplicas is the number that the autoscaler has, whoever has set it. It is nil if that is unknown.
+	MinReplicas *int32
 }
 
 // mayHold reports whether the component may have a floor. If its policy is not valid, it keeps its floor
@@ -91,8 +94,8 @@ func (c *Component) scaled() bool {
 // State is the state of a component and of its newest decision.
 type State struct {
 	Component
-	// Asked is the floor that the newest decision asks for, also in mode Shadow. It is nil if the
-	// decision asks for none.
+	// Asked is the floor that the autoscaler has or, in mode Shadow, would have. It is nil if the
+	// newest decision asks for none.
 	Asked *int32
 	// Reason and Message explain Asked.
 	Reason  schemas.Reason
@@ -127,6 +130,10 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 			if c.Live != nil && c.Live.Replicas > floor {
 				floor = c.Live.Replicas
 				s.Message = fmt.Sprintf("the live floor is %d: %s; %s", floor, c.Live.Message, s.Message)
+			}
+			if has := c.MinReplicas; c.Mode == schemas.Auto && has != nil && *has != floor {
+				s.Message = fmt.Sprintf("the autoscaler has %d, and not the %d that are asked for: %s", *has, floor, s.Message)
+				floor = *has
 			}
 			s.Asked = &floor
 		}

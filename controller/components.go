@@ -16,7 +16,7 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		return next, fmt.Errorf("discover: %w", err)
 	}
 	c.mu.Lock()
-	f, before := c.facts, c.states
+	f, before, shadows := c.facts, c.states, c.shadows
 	ended := floorsEnded(c.found, found)
 	c.found, c.foundAt = found, now
 	c.mu.Unlock()
@@ -28,7 +28,11 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 	after := make(map[schemas.ComponentID]State, len(found))
 	var on []schemas.ComponentID
 	for i := range found {
-		s := state(found[i], f.decisions[found[i].ID], f.accuracy[found[i].ID], now)
+		x := found[i]
+		if live, ok := shadows[x.ID]; ok && x.Mode == schemas.Shadow && !x.Held {
+			x.Live = &live
+		}
+		s := state(x, f.decisions[x.ID], f.accuracy[x.ID], now)
 		if s.LastForecast.IsZero() {
 			s.LastForecast = before[s.ID].LastForecast
 		}

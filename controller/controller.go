@@ -128,6 +128,8 @@ type Controller struct {
 	foundAt time.Time
 	states  map[schemas.ComponentID]State // as last published
 	demand  *demand                       // a training without a schedule that is due
+	// shadows are the live floors that mode Auto would write, from the last turn of the task live.
+	shadows map[schemas.ComponentID]schemas.LiveFloor
 	// recheck asks the task store for another turn of the task components.
 	recheck bool
 	// switched are the components that a run should soon decide about.

@@ -17,16 +17,17 @@ type Usage interface {
 	Recent(id schemas.ComponentID) (readings []float64, at time.Time)
 }
 
-// follower follows the usage of a component. Replicas is its last live floor.
+// follower follows the usage of a component. Floor is its last live floor, with the reading that
+// first asked for that number.
 type follower struct {
 	live.Follower
-	replicas int32
+	floor schemas.LiveFloor
 }
 
 // outdated is the age at which readings no longer count for live floors.
 const outdated = 2 * time.Minute
 
-// live is the turn that computes and writes the live floors.
+// live is the turn that computes and writes the live floors. Those of mode Shadow are only shown.
 func (c *Controller) live(ctx context.Context, now time.Time) error {
 	c.mu.Lock()
 	f := c.facts
@@ -36,10 +37,10 @@ func (c *Controller) live(ctx context.Context, now time.Time) error {
 	}
 	c.findPlateaus(f.decisions, now)
 	followers := map[schemas.ComponentID]*follower{}
-	floors := map[schemas.ComponentID]schemas.LiveFloor{}
+	floors, shadows := map[schemas.ComponentID]schemas.LiveFloor{}, map[schemas.ComponentID]schemas.LiveFloor{}
 	blind := 0
 	for id, d := range f.decisions {
-		if d.Live == nil || !d.Applied || !now.Before(d.Expires) {
+		if d.Live == nil || !d.Applied && d.Policy.Mode != schemas.Shadow || !now.Before(d.Expires) {
 			continue
 		}
 		readings, at := c.config.Usage.Recent(id)
@@ -51,15 +52,25 @@ func (c *Controller) live(ctx context.Context, now time.Time) error {
 		}
 		x := cmp.Or(c.followers[id], &follower{})
 		need := x.Follow(d.Live, d.Policy.LeadTime, readings, at)
-		if followers[id], floors[id] = x, need.Floor(); !need.Known() {
+		before := x.floor.Replicas
+		if followers[id] = x; need.Replicas != before {
+			x.floor = need.Floor()
+		}
+		if !d.Applied {
+			shadows[id] = x.floor
+			continue
+		}
+		if floors[id] = need.Floor(); !need.Known() {
 			blind++
 		}
-		if need.Replicas > max(x.replicas, d.FloorAt(now)) {
+		if need.Replicas > max(before, d.FloorAt(now)) {
 			c.config.Logger.InfoContext(ctx, "live floor rises", "component", id.String(), "replicas", need.Replicas, "reason", floors[id].Message)
 		}
-		x.replicas = need.Replicas
 	}
 	c.followers = followers
+	c.mu.Lock()
+	c.shadows = shadows
+	c.mu.Unlock()
 	written, err := c.config.Cluster.SetLiveFloors(ctx, now, floors)
 	c.metrics.followed(len(floors)-blind, blind, written)
 	return err

@@ -51,3 +51,15 @@ func TestLiveFloorsFollowTheUsage(t *testing.T) {
 	}
 	same(t, "after the decision has expired", schemas.LiveFloor{}, after(60, 4))
 }
+
+func TestShadowShowsLiveFloorsAndWritesNone(t *testing.T) {
+	week := slices.Repeat([]float64{3, 3.2, 3.1}, 7*24*20)
+	w := newWorld(t, func(c *controller.Config) { c.Usage = &readings{week[:60], noon} })
+	w.live = live.Allow(schemas.SeriesOfMinutes(noon.AddDate(0, 0, -7), week), 100, 1, 10)
+	w.decide(schemas.FloorRaised, 2, "web")
+	w.cluster.components = []controller.Component{{ID: web("web"), Mode: schemas.Shadow, MinReplicas: floor(1)}}
+	w.turn("store", "live", "components")
+	if s := w.cluster.published[0]; *s.Asked != 4 || s.Live.Replicas != 4 || len(w.cluster.live) > 0 {
+		t.Errorf("the status has the floor %d, and %v are written; want 4 and none", *s.Asked, w.cluster.live)
+	}
+}

@@ -95,7 +95,7 @@ func NewMetrics(limit int) *Metrics {
 	m.samplesUntil = gauge("samples_until_timestamp_seconds", "End of the newest bucket that was measured.")
 	m.drifting = gauge("components_drifting", "Components whose forecasts are worse than the same time of the day before.")
 
-	m.shortMinutes = gauge("today_short_minutes", "Minutes of the running UTC day in which a component needed more than its Ready pods serve, by mode and way of scaling: self-scaling or alone, which is the autoscaler without it. One of the two has happened, and the other is a replay.", "mode", "scaling")
+	m.shortMinutes = gauge("today_short_minutes", "Bad minutes of the running UTC day, by mode and way of scaling: self-scaling or alone, which is the autoscaler without it. One of the two has happened, and the other is a replay.", "mode", "scaling")
 	m.replicaHours = gauge("today_replica_hours", "Hours of all pods on the running UTC day, by mode and way of scaling as in selfscaling_today_short_minutes.", "mode", "scaling")
 
 	m.sweptObjects = counter("store_swept_objects_total", "Objects that were deleted from the store because it no longer keeps them.").WithLabelValues()
@@ -111,7 +111,7 @@ func NewMetrics(limit int) *Metrics {
 	desc := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc("selfscaling_"+name, help, append([]string{"namespace", "service", "component"}, labels...), nil)
 	}
-	m.floorReplicas = desc("floor_replicas", "The floor that the newest decision asks for, in mode Shadow too.")
+	m.floorReplicas = desc("floor_replicas", "The floor that the autoscaler has or, in mode Shadow, would have.")
 	m.replicas = desc("hpa_desired_replicas", "The number of replicas that the workload is set to.")
 	m.forecastAge = desc("forecast_age_seconds", "How old the newest forecast is that was used.")
 	m.accuracy = desc("forecast_accuracy_ratio", "1 - error of the median forecast / usage over the last whole UTC day, at least 0.", "resource")

@@ -54,7 +54,7 @@ selfscaling_components_without_series 1
 # TYPE selfscaling_decisions_total counter
 selfscaling_decisions_total{action="Error",reason="PluginError"} 1
 selfscaling_decisions_total{action="Shadow",reason="FloorRaised"} 3
-# HELP selfscaling_floor_replicas The floor that the newest decision asks for, in mode Shadow too.
+# HELP selfscaling_floor_replicas The floor that the autoscaler has or, in mode Shadow, would have.
 # TYPE selfscaling_floor_replicas gauge
 selfscaling_floor_replicas{component="web",namespace="default",service="shop"} 5
 # HELP selfscaling_floors Floors in force.

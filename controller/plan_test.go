@@ -182,6 +182,7 @@ func TestTheStateOfAComponent(t *testing.T) {
 	decided := func(reason schemas.Reason) *schemas.Decision {
 		return &schemas.Decision{Component: web("web"), Time: at(-10), Expires: at(50), MinReplicas: 5, Reason: reason, Message: "because"}
 	}
+	other := int32(2)
 	advised := decided(schemas.FloorKept)
 	advised.Advice, advised.AdviceCommand = "Better value would be 80 %.", "kubectl patch"
 	for _, tt := range []struct {
@@ -192,6 +193,8 @@ func TestTheStateOfAComponent(t *testing.T) {
 		want      State
 	}{
 		{"a floor is asked for", auto, decided(schemas.FloorRaised), noon, State{Asked: &floor, Reason: schemas.FloorRaised, Message: "because", LastForecast: at(-10)}},
+		{"the autoscaler has another number", with(func(c *Component) { c.MinReplicas = &other }), decided(schemas.CoolingDown), noon,
+			State{Asked: &other, Reason: schemas.CoolingDown, Message: "the autoscaler has 2, and not the 5 that are asked for: because"}},
 		{"an earlier floor stays for now", auto, decided(schemas.CoolingDown), noon, State{Asked: &floor, Reason: schemas.CoolingDown, Message: "because"}},
 		{"there is no forecast", auto, decided(schemas.StaleSamples), noon, State{Reason: schemas.StaleSamples, Message: "because"}},
 		{"it needs no floor", auto, decided(schemas.NothingToGain), noon, State{Reason: schemas.NothingToGain, Message: "because"}},

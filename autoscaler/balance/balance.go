@@ -8,7 +8,8 @@
 // there was no floor.
 //
 // In mode Auto, the other way is the autoscaler alone, with the user's own minReplicas and
-// target. In mode Shadow, it has the floors that were decided, but not written.
+// target. In mode Shadow, it has what mode Auto would have written: the decided floors, the live
+// floors, and target and window.
 package balance
 
 import (
@@ -29,7 +30,7 @@ type Past struct {
 	CPU, Memory []float64
 	// Scaled is how the component was scaled.
 	samples.Scaled
-	// Decided has the floors that were decided in mode Shadow. It is nil in mode Auto.
+	// Decided has the floors that mode Shadow has not written. It is nil in mode Auto.
 	Decided []int32
 	// Policy is that of the component. Nil means the default.
 	Policy *schemas.Policy
@@ -53,23 +54,30 @@ func (p *Past) Balance(first int) (*daily.Balance, error) {
 	if err != nil {
 		return nil, err
 	}
-	other, err := p.replay(stretches, was.view, p.Decided, false)
+	other, err := p.replay(stretches, was.view, p.Decided, p.otherWay)
 	if err != nil {
 		return nil, err
 	}
-	b := &daily.Balance{Shadow: p.Decided != nil, Matched: was.matched}
+	b := &daily.Balance{Shadow: p.Decided != nil, Matched: was.matched, Starts: &daily.Starts{}}
 	real, estimated := &b.With, &b.Alone
+	realStarts, estimatedStarts := &b.Starts.With, &b.Starts.Alone
 	if b.Shadow {
 		real, estimated = estimated, real
+		realStarts, estimatedStarts = estimatedStarts, realStarts
 	}
 	var moments []moment
-	short, hours := 0, 0. // of the other way, minus those of the replay as it was
+	short, starts, hours := 0, 0, 0. // of the other way, minus those of the replay as it was
 	for i := first; i < len(p.Pods); i++ {
 		if math.IsNaN(need[i]) {
 			continue
 		}
 		b.Minutes++
-		b.Tuned = b.Tuned || p.Setups[i].Target > 0 || p.Setups[i].Window > 0
+		b.Tuned = b.Tuned || inForce(p.Setups[i]) != tuned{} || p.otherWay(p.Setups[i]) != tuned{}
+		b.Requests = p.Setups[i].Requests
+		if i > 0 && !math.IsNaN(need[i-1]) {
+			*realStarts += started(p.Pods, i)
+			starts += started(other.begins, i) - started(was.begins, i)
+		}
 		m := moment{i, need[i], p.Ready[i], p.Floor[i], false}
 		real.Short += count(m.short())
 		real.Hours += float64(p.Pods[i]) / 60
@@ -93,9 +101,13 @@ func (p *Past) Balance(first int) (*daily.Balance, error) {
 	}
 	estimated.Short = min(max(0, real.Short+short), b.Minutes)
 	estimated.Hours = max(0, real.Hours+hours)
+	*estimatedStarts = max(0, *realStarts+starts)
 	p.peaks(b, moments)
 	return b, nil
 }
+
+// started returns the number of pods that a minute has more than the one before.
+func started(pods []int32, minute int) int { return int(max(0, pods[minute]-pods[minute-1])) }
 
 func count(b bool) int {
 	if b {

@@ -39,7 +39,7 @@ type course struct {
 // asItWas replays what has happened. It takes the view with which the replay comes closest.
 func (p *Past) asItWas(stretches []stretch, need []float64, first int) (best *course, err error) {
 	for _, v := range views {
-		c, err := p.replay(stretches, v, p.Floor, true)
+		c, err := p.replay(stretches, v, p.Floor, inForce)
 		if err != nil {
 			return nil, err
 		}
@@ -56,9 +56,8 @@ func (p *Past) asItWas(stretches []stretch, need []float64, first int) (best *co
 }
 
 // replay runs the component through its usage with the given floors. A floor below the
-// user's own minReplicas has no effect. Actual means that the autoscaler has the target that
-// self-scaling has set.
-func (p *Past) replay(stretches []stretch, v view, floors []int32, actual bool) (*course, error) {
+// user's own minReplicas has no effect.
+func (p *Past) replay(stretches []stretch, v view, floors []int32, tune func(*schemas.Setup) tuned) (*course, error) {
 	n := len(p.Pods)
 	c := &course{view: v, pods: make([]float64, n), begins: make([]int32, n), ready: make([]int32, n)}
 	var m *replay.Machine
@@ -68,7 +67,7 @@ func (p *Past) replay(stretches []stretch, v view, floors []int32, actual bool) 
 			m = nil
 			continue
 		}
-		from, to, w := s.from, s.to, s.seen(v, p.Setups[s.from], actual)
+		from, to, w := s.from, s.to, s.seen(v, tune(p.Setups[s.from]))
 		if w.Replicas = max(0, p.Pods[from]); m != nil {
 			w.Replicas = m.Replicas()
 		}
@@ -147,19 +146,34 @@ func (p *Past) describe() (all []stretch, need []float64) {
 	return all, need
 }
 
-// seen returns the workload in a view. Actual means that it has the target and the window that
-// were in force.
-func (s *stretch) seen(v view, setup *schemas.Setup, actual bool) *replay.Workload {
+// tuned is a target and a window in place of the user's own. 0 leaves the user's.
+type tuned struct {
+	target float64
+	window int32
+}
+
+func inForce(s *schemas.Setup) tuned { return tuned{s.Target, s.Window} }
+
+// otherWay returns the target and the window of the way of scaling that has not happened.
+func (p *Past) otherWay(*schemas.Setup) tuned {
+	if p.Decided == nil || p.Policy == nil {
+		return tuned{}
+	}
+	return tuned{p.Policy.TunedTarget, p.Policy.TunedWindow}
+}
+
+// seen returns the workload in a view.
+func (s *stretch) seen(v view, t tuned) *replay.Workload {
 	w := *s.workload
 	w.Demand, w.Utilization = maps.Clone(w.Demand), maps.Clone(w.Utilization)
 	for r, trace := range w.Demand {
 		w.Demand[r] = replay.Trace{Start: trace.Start.Add(-time.Duration(v.ahead) * time.Minute), Values: trace.Values}
 	}
-	if target := cmp.Or(setup.Target, setup.Utilization[schemas.CPU]); actual && target > 0 {
-		w.Utilization[schemas.CPU] = target
+	if t.target > 0 {
+		w.Utilization[schemas.CPU] = t.target
 	}
-	if actual && setup.Window > 0 {
-		w.StabilizeDown(time.Duration(setup.Window) * time.Second)
+	if t.window > 0 {
+		w.StabilizeDown(time.Duration(t.window) * time.Second)
 	}
 	return &w
 }

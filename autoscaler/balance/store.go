@@ -29,14 +29,7 @@ const (
 // the balance of a running day is cheap. Only one goroutine may use it at a time.
 type Ledger struct {
 	newest  uint64 // the head of the newest decisions that were read
-	decided map[schemas.ComponentID][]decided
-}
-
-// decided is a floor that was decided, 0 for none. It holds until the next one, and no longer than
-// its decision.
-type decided struct {
-	at, until time.Time
-	floor     int32
+	decided map[schemas.ComponentID]*shadow
 }
 
 // Extend adds the balances of the day of a table, up to a time, for the components that the
@@ -82,7 +75,7 @@ func (l *Ledger) Extend(ctx context.Context, store *artifact.Store, table *daily
 			}
 			p := Past{Start: start, CPU: minutes[k].CPU, Memory: minutes[k].Memory, Scaled: scaled[i], Policy: policies[id]}
 			if p.Policy.Mode == schemas.Shadow {
-				p.Decided = l.floors(id, start, len(p.Pods))
+				p.Decided = l.of(id).floors(&p)
 			}
 			b, err := p.Balance(int(before / time.Minute))
 			if err != nil {
@@ -98,9 +91,6 @@ func (l *Ledger) Extend(ctx context.Context, store *artifact.Store, table *daily
 // read reads the decisions that were made since a time and are not known yet. It forgets
 // those of earlier days.
 func (l *Ledger) read(ctx context.Context, store *artifact.Store, since time.Time) error {
-	if l.decided == nil {
-		l.decided = map[schemas.ComponentID][]decided{}
-	}
 	var heads []artifact.Head
 	for head, err := range store.Heads(ctx, schemas.ForecastsHead) {
 		if err != nil {
@@ -120,68 +110,39 @@ func (l *Ledger) read(ctx context.Context, store *artifact.Store, since time.Tim
 			return err
 		}
 	}
-	for id, all := range l.decided {
-		old := slices.IndexFunc(all, func(d decided) bool { return !d.at.Before(since.Add(-24*time.Hour - valid)) })
+	for id, s := range l.decided {
+		old := slices.IndexFunc(s.decided, func(d decided) bool { return !d.at.Before(since.Add(-24*time.Hour - valid)) })
 		if old < 0 {
 			delete(l.decided, id)
 		} else if old > 0 {
-			l.decided[id] = slices.Clone(all[old:])
+			s.decided = slices.Clone(s.decided[old:])
 		}
 	}
 	return nil
+}
+
+func (l *Ledger) of(id schemas.ComponentID) *shadow {
+	if l.decided == nil {
+		l.decided = map[schemas.ComponentID]*shadow{}
+	}
+	if l.decided[id] == nil {
+		l.decided[id] = &shadow{}
+	}
+	return l.decided[id]
 }
 
 // add adds the floors of a decision, which is newer than those before.
 func (l *Ledger) add(r *columnar.DecisionRow) error {
-	floors, err := floorsOf(r)
-	if err != nil {
-		return err
+	var d struct {
+		Moves  schemas.Moves
+		Live   *schemas.Live
+		Policy schemas.Policy
 	}
-	before := l.decided[r.Component]
-	for len(before) > 0 && !before[len(before)-1].at.Before(r.Time) { // they would have followed
-		before = before[:len(before)-1]
+	if strings.Contains(r.Record, `"moves":`) || strings.Contains(r.Record, `"live":`) {
+		if err := json.Unmarshal([]byte(r.Record), &d); err != nil {
+			return schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", r.Component, err)
+		}
 	}
-	l.decided[r.Component] = append(before, floors...)
+	l.of(r.Component).add(&schemas.Decision{Time: r.Time, Reason: r.Reason, MinReplicas: r.MinReplicas, Moves: d.Moves, Live: d.Live, Policy: d.Policy})
 	return nil
-}
-
-// floorsOf returns the floors of a decision.
-func floorsOf(r *columnar.DecisionRow) ([]decided, error) {
-	until := r.Time.Add(valid)
-	if !r.Reason.HasFloor() {
-		return []decided{{r.Time, until, 0}}, nil
-	}
-	out := []decided{{r.Time, until, r.MinReplicas}}
-	if !strings.Contains(r.Record, `"moves":`) {
-		return out, nil
-	}
-	var d struct{ Moves []schemas.Move }
-	if err := json.Unmarshal([]byte(r.Record), &d); err != nil {
-		return nil, schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", r.Component, err)
-	}
-	for _, m := range d.Moves {
-		if m.From.After(r.Time) {
-			out = append(out, decided{m.From, until, m.MinReplicas})
-		} else {
-			out[0].floor = m.MinReplicas
-		}
-	}
-	return out, nil
-}
-
-// floors returns the decided floor of each minute from a time on.
-func (l *Ledger) floors(id schemas.ComponentID, start time.Time, n int) []int32 {
-	out := make([]int32, n)
-	all := l.decided[id]
-	for i, d := range all {
-		until := d.until
-		if i+1 < len(all) && all[i+1].at.Before(until) {
-			until = all[i+1].at
-		}
-		from := int(max(0, d.at.Sub(start)+time.Minute-1) / time.Minute)
-		for m := from; m < n && start.Add(time.Duration(m)*time.Minute).Before(until); m++ {
-			out[m] = d.floor
-		}
-	}
-	return out
 }

@@ -16,7 +16,7 @@ import (
 // does not slow floors down.
 func mayFollow(p *schemas.Policy, requests schemas.Requests) bool {
 	hpa := strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/") || p.CPUUtilizationFrom == "" && p.CreateHPA
-	return hpa && p.Mode == schemas.Auto && p.Hold == 0 && p.MaxStep == 0 && p.LeadTime <= live.MaxLeadTime && requests[schemas.Custom] == 0
+	return hpa && p.Mode != schemas.Off && p.Hold == 0 && p.MaxStep == 0 && p.LeadTime <= live.MaxLeadTime && requests[schemas.Custom] == 0
 }
 
 // Prepare applies a choice to a candidate: see [Apply]. If the choice counts on live floors, it allows

@@ -82,6 +82,9 @@ func TestWithoutLiveFloorsTheFallbackApplies(t *testing.T) {
 	if k := prepared(func(*framework.Candidate) {}); k.Live == nil || k.Live.Price != 200 || k.Live.MaxReplicas != 14 || k.Policy.TunedTarget != .8 {
 		t.Errorf("%+v, want a price of 200, half as many pods more than ever needed, and the best target", k.Live)
 	}
+	if k := prepared(func(k *framework.Candidate) { k.Policy.Mode = schemas.Shadow }); k.Live == nil || k.Policy.TunedTarget != .8 {
+		t.Errorf("in mode Shadow: %+v, want the same as in mode Auto", k.Policy)
+	}
 	if k := prepared(func(k *framework.Candidate) { k.Requests[schemas.Custom] = 100 }); k.Live != nil || k.Policy.Choice != nil {
 		t.Errorf("with a custom metric: %+v, want no choice at all", k.Policy)
 	}
@@ -97,7 +100,7 @@ func TestWithoutLiveFloorsTheFallbackApplies(t *testing.T) {
 	}
 	for name, change := range map[string]func(*framework.Candidate){
 		"a dead controller": func(k *framework.Candidate) { k.Moves = false },
-		"mode Shadow":       func(k *framework.Candidate) { k.Policy.Mode = schemas.Shadow },
+		"mode Off":          func(k *framework.Candidate) { k.Policy.Mode = schemas.Off },
 		"a ScaledObject":    func(k *framework.Candidate) { k.Policy.CPUUtilizationFrom = "ScaledObject/web" },
 		"maxStep":           func(k *framework.Candidate) { k.Policy.MaxStep = 1 },
 		"slow pods":         func(k *framework.Candidate) { k.Policy.LeadTime = 20 * time.Minute },

@@ -98,14 +98,16 @@ type ComponentStatus struct {
 	Mode schemas.Mode `json:"mode,omitempty"`
 	// Target is the workload, as in "Deployment/web".
 	Target string `json:"target,omitempty"`
-	// Floor is the number of replicas that the forecast asks for, in mode
-	// Shadow too. Applied says whether it is in force, until Expires.
+	// Floor is the number of replicas that the autoscaler has as its least or, in mode
+	// Shadow, would have. Applied says whether it is in force, until Expires.
 	Floor   *int32       `json:"floor,omitempty"`
 	Applied bool         `json:"applied"`
 	Expires *metav1.Time `json:"expires,omitempty"`
 	// Reason is a machine word, see [schemas.Reason].
 	Reason  schemas.Reason `json:"reason,omitempty"`
 	Message string         `json:"message,omitempty"`
+	// LiveMessage has the reading that asks for the floor, if that is a live floor in mode Shadow.
+	LiveMessage string `json:"liveMessage,omitempty"`
 	// Advice says that another target of the autoscaler would be better.
 	Advice string `json:"advice,omitempty"`
 	// NextFloor is the next floor that is announced, as in "20 at Fri 18:00".

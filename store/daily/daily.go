@@ -68,6 +68,10 @@ type Balance struct {
 	// Alone. Neither falls in the course of a day. Records of old versions lack both.
 	Spent float64 `json:"spent,omitempty"`
 	Saved float64 `json:"saved,omitempty"`
+	// Starts counts the pods that were started, and Requests is what one pod requests at the end of
+	// the day. Records of old versions lack both.
+	Starts   *Starts          `json:"starts,omitempty"`
+	Requests schemas.Requests `json:"requests,omitempty"`
 	// Minutes is the number of minutes that are known. The others do not count.
 	Minutes int `json:"minutes"`
 	// Matched is the number of minutes in which a replay of what has happened gives the real
@@ -81,6 +85,12 @@ type Balance struct {
 	// Missed are the worst times in which the component was short of pods under
 	// self-scaling, in the order of time.
 	Missed []Peak `json:"missed,omitempty"`
+}
+
+// Starts adds up by how much the number of pods rises from one minute to the next.
+type Starts struct {
+	With  int `json:"with"`
+	Alone int `json:"alone"`
 }
 
 // Scaling is what a way of scaling comes to.

@@ -406,11 +406,12 @@ spec:
                     name: {type: string}
                     mode: {type: string, enum: ["Off", "Shadow", "Auto"]}
                     target: {type: string, description: 'The workload, such as Deployment/web.'}
-                    floor: {type: integer, format: int32, description: 'The number of replicas that the forecast asks for, also in mode Shadow.'}
+                    floor: {type: integer, format: int32, description: 'The minReplicas that the autoscaler has or, in mode Shadow, would have.'}
                     applied: {type: boolean, description: Whether the floor is in force.}
                     expires: {type: string, format: date-time}
                     reason: {type: string, description: 'The reason for the floor, as one word such as FloorRaised.'}
                     message: {type: string}
+                    liveMessage: {type: string, description: 'The reading that asks for the floor, if that is a live floor in mode Shadow.'}
                     advice: {type: string, description: 'Another target of the autoscaler that would be better, as a replay of the last week shows.'}
                     nextFloor: {type: string, description: 'The next floor that is announced, such as 20 at Fri 18:00.'}
                     lastForecast: {type: string, format: date-time}

@@ -14,7 +14,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/clock"
+	"k8s.io/utils/ptr"
 
 	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -190,6 +192,9 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 			out.Floor, out.Expires = &floor, expires
 		}
 		_, out.Held = a.Object.GetAnnotations()[cluster.AnnotationFloor]
+		if n, ok := a.Live(); ok {
+			out.MinReplicas = &n
+		}
 		out.Live, out.Contest = a.LiveFloor(), a.Contest()
 		out.Least, out.Most = a.Bounds().Min, a.Bounds().Max
 	}
@@ -388,7 +393,8 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 		}
 	}
 	slices.SortFunc(updates, func(a, b update) int {
-		return cmp.Or(-compareBool(a.important, b.important), cmp.Compare(a.policy.Namespace, b.policy.Namespace), cmp.Compare(a.policy.Name, b.policy.Name))
+		return cmp.Or(-compareBool(a.important, b.important), forecastOf(a.policy).Compare(forecastOf(b.policy)),
+			cmp.Compare(a.policy.Namespace, b.policy.Namespace), cmp.Compare(a.policy.Name, b.policy.Name))
 	})
 	written, errs := 0, []error{ensured}
 	for _, u := range updates {
@@ -432,7 +438,7 @@ func compareBool(a, b bool) int {
 
 // differs reports whether two statuses differ in more than details.
 func differs(a, b *v1alpha1.ScalingPolicyStatus) bool {
-	if a.ObservedGeneration != b.ObservedGeneration || a.Mode != b.Mode || a.Note != b.Note || a.Summary != b.Summary || a.Replicas != b.Replicas || len(a.Components) != len(b.Components) || len(a.Conditions) != len(b.Conditions) {
+	if a.ObservedGeneration != b.ObservedGeneration || a.Mode != b.Mode || a.Note != b.Note || a.Summary != b.Summary || len(a.Components) != len(b.Components) || len(a.Conditions) != len(b.Conditions) {
 		return true
 	}
 	for i := range a.Conditions {
@@ -441,9 +447,15 @@ func differs(a, b *v1alpha1.ScalingPolicyStatus) bool {
 		}
 	}
 	for i := range a.Components {
-		if x, y := &a.Components[i], &b.Components[i]; x.Name != y.Name || x.Mode != y.Mode || x.Applied != y.Applied || x.Reason != y.Reason {
+		if x, y := &a.Components[i], &b.Components[i]; x.Name != y.Name || x.Mode != y.Mode || x.Applied != y.Applied || x.Reason != y.Reason ||
+			x.LiveMessage+y.LiveMessage == "" && !ptr.Equal(x.Floor, y.Floor) { // live floors of mode Shadow must not crowd out the rest
 			return true
 		}
 	}
 	return false
+}
+
+// forecastOf returns the time of the last forecast in the status of a policy, or the zero time.
+func forecastOf(p *v1alpha1.ScalingPolicy) time.Time {
+	return ptr.Deref(p.Status.LastForecast, metav1.Time{}).Time
 }

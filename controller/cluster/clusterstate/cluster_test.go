@@ -144,6 +144,9 @@ func TestTheRecordOfAFloorIsSeen(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := start(t, workload("shop", "web", tt.marks)).discover()[0]
+			if *c.MinReplicas != 5 {
+				t.Errorf("the autoscaler has %d, want 5", *c.MinReplicas)
+			}
 			if c.Held != tt.held || c.Least != tt.least || c.Most != 8 {
 				t.Errorf("held %t, from %d to %d; want %t, from %d to 8", c.Held, c.Least, c.Most, tt.held, tt.least)
 			}
@@ -188,7 +191,7 @@ func TestDiscover(t *testing.T) {
 			if strings.HasPrefix(got[0].Problem, tt.want.Problem+" ") { // the rest is the library's
 				got[0].Problem = tt.want.Problem
 			}
-			if diff := cmp.Diff([]controller.Component{tt.want}, got, cmpopts.IgnoreFields(controller.Component{}, "Settings", "Held", "Least", "Most")); diff != "" {
+			if diff := cmp.Diff([]controller.Component{tt.want}, got, cmpopts.IgnoreFields(controller.Component{}, "Settings", "Held", "Least", "Most", "MinReplicas")); diff != "" {
 				t.Errorf("components (-want +got):\n%s", diff)
 			}
 			made := f.server.Get("scalingpolicies", "default", "shop")

@@ -99,6 +99,9 @@ func componentStatus(s *controller.State, before *v1alpha1.ComponentStatus) v1al
 		Name: s.ID.Component, Mode: s.Mode, Target: s.Target, Floor: s.Asked, Applied: s.Floor != nil,
 		Reason: s.Reason, Message: s.Message, Accuracy: s.Accuracy, Advice: s.Advice,
 	}
+	if s.Mode == schemas.Shadow && s.Live != nil && s.Asked != nil && s.Live.Replicas == *s.Asked {
+		c.LiveMessage = s.Live.Message
+	}
 	if s.Floor != nil && !s.Expires.IsZero() {
 		c.Expires = instant(s.Expires)
 	}

@@ -1,0 +1,91 @@
+package balance
+
+import (
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/live"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Shadow sets Decided to the floors that mode Auto would have written under some decisions, which are
+// in the order of time.
+func (p *Past) Shadow(decisions []schemas.Decision) {
+	var s shadow
+	for i := range decisions {
+		s.add(&decisions[i])
+	}
+	p.Decided = s.floors(p)
+}
+
+// shadow has the floors of a component that were decided, and not written.
+type shadow struct {
+	decided []decided
+	// known has the floors of the minutes from start on, as they were last computed. They take less
+	// memory than the terms of their live floors.
+	start time.Time
+	known []int32
+}
+
+// decided is a floor that was decided, 0 for none. It holds until the next one, and no longer than
+// its decision.
+type decided struct {
+	at, until time.Time
+	floor     int32
+	live      *terms // nil without live floors
+}
+
+type terms struct {
+	*schemas.Live
+	leadTime time.Duration
+}
+
+// add adds the floors of a decision, which is newer than those before.
+func (s *shadow) add(d *schemas.Decision) {
+	for n := len(s.decided); n > 0 && !s.decided[n-1].at.Before(d.Time); n-- { // they would have followed
+		s.decided = s.decided[:n-1]
+	}
+	next := decided{at: d.Time, until: d.Time.Add(valid)}
+	if !d.Reason.HasFloor() {
+		s.decided = append(s.decided, next)
+		return
+	}
+	if next.floor = d.FloorAt(d.Time); d.Live != nil && d.Policy.Mode == schemas.Shadow {
+		next.live = &terms{d.Live, d.Policy.LeadTime}
+	}
+	s.decided = append(s.decided, next)
+	for _, m := range d.Moves {
+		if m.From.After(d.Time) {
+			next.at, next.floor = m.From, m.MinReplicas
+			s.decided = append(s.decided, next)
+		}
+	}
+}
+
+// again is the number of the last known minutes that are computed again, because a decision may have
+// been stored late. The terms of twice that time are kept.
+const again = int(before / time.Minute)
+
+// floors returns the floor of each minute: the higher one of the decided and the live floor.
+func (s *shadow) floors(p *Past) []int32 {
+	out := make([]int32, len(p.Pods))
+	at := func(minute int) time.Time { return p.Start.Add(time.Duration(minute) * time.Minute) }
+	var follower live.Follower
+	for i, d := range s.decided {
+		if i+1 < len(s.decided) && s.decided[i+1].at.Before(d.until) {
+			d.until = s.decided[i+1].at
+		}
+		for m := int(max(0, d.at.Sub(p.Start)+time.Minute-1) / time.Minute); m < len(out) && at(m).Before(d.until); m++ {
+			if out[m] = d.floor; d.live != nil { // the controller knows the usage of the minute before
+				out[m] = max(d.floor, follower.Follow(d.live.Live, d.live.leadTime, p.CPU[:m], at(m-1)).Replicas)
+			}
+		}
+		if d.until.Before(at(len(out) - 2*again)) {
+			s.decided[i].live = nil
+		}
+	}
+	if s.start.Equal(p.Start) {
+		copy(out, s.known[:max(0, len(s.known)-again)])
+	}
+	s.start, s.known = p.Start, out
+	return out
+}
