@@ -5,10 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/balance"
-	"github.com/self-scaling/self-scaling/autoscaler/tuning"
-	"github.com/self-scaling/self-scaling/schemas"
-	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/daily"
 )
 
@@ -38,25 +34,4 @@ func (c *Controller) today(ctx context.Context, _ time.Time) (next time.Time, er
 	c.balanced = until
 	c.metrics.today(&table)
 	return next, nil
-}
-
-// settle adds to the table of a day what self-scaling has changed, and takes back what has made
-// a component worse off for a week. It returns an error only if
-// another try could do better.
-func (c *Controller) settle(ctx context.Context, store *artifact.Store, table *daily.Table) error {
-	limited, cancel := context.WithTimeout(ctx, balanceTimeout)
-	defer cancel()
-	var ledger balance.Ledger
-	err := ledger.Extend(limited, store, table, table.Day.Add(day))
-	if err == nil {
-		err = tuning.Guard(limited, store, table)
-	}
-	switch {
-	case err == nil:
-		return nil
-	case ctx.Err() != nil, limited.Err() == nil && schemas.CodeOf(err) == schemas.CodeUnavailable:
-		return fmt.Errorf("compare the day with one under the autoscalers alone: %w", err)
-	}
-	c.config.Logger.WarnContext(ctx, "not all components have a balance of the last day", "error", err)
-	return nil
 }

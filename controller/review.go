@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/tuning"
 	"github.com/self-scaling/self-scaling/controller/accuracy"
-	"github.com/self-scaling/self-scaling/schemas"
-	"github.com/self-scaling/self-scaling/store/artifact"
-	"github.com/self-scaling/self-scaling/store/daily"
+	"github.com/self-scaling/self-scaling/jobs"
+	"github.com/self-scaling/self-scaling/jobs/review"
 )
 
 const (
@@ -18,9 +16,6 @@ const (
 	reviewInterval = time.Hour
 	// reviewTimeout bounds a review, which may read the forecasts of two days.
 	reviewTimeout = 15 * time.Minute
-	// choiceTimeout bounds the replay of the last week, which takes longer the more components
-	// there are. The rest of the review does not wait for it.
-	choiceTimeout = 10 * time.Minute
 )
 
 // review is the turn that writes the accuracy of yesterday's forecasts, as soon as all of
@@ -37,18 +32,9 @@ func (c *Controller) review(ctx context.Context, now time.Time) (next time.Time,
 		return next, fmt.Errorf("open the store: %w", err)
 	}
 	if today := f.until.Truncate(day); f.from.Before(today) && f.judged.Before(today) {
-		table, err := accuracy.Judge(ctx, store, today.Add(-day))
-		if err != nil {
+		env := jobs.Env{Store: store, Log: c.config.Logger, Run: "review-" + today.Format(time.DateOnly), Now: today, Version: c.config.Version}
+		if err := review.Run(ctx, env); err != nil {
 			return next, err
-		}
-		if err := c.choose(ctx, store, &table); err != nil {
-			return next, err
-		}
-		if err := c.settle(ctx, store, &table); err != nil {
-			return next, err
-		}
-		if err := daily.Write(ctx, store, c.config.Version, table); err != nil {
-			return next, fmt.Errorf("write how accurate forecasts were: %w", err)
 		}
 		c.kick("store")
 	}
@@ -70,20 +56,4 @@ func (c *Controller) review(ctx context.Context, now time.Time) (next time.Time,
 		c.kick("runs")
 	}
 	return next, nil
-}
-
-// choose adds to the table of a day how components are best scaled. It returns an error only if
-// another try could do better.
-func (c *Controller) choose(ctx context.Context, store *artifact.Store, table *daily.Table) error {
-	limited, cancel := context.WithTimeout(ctx, choiceTimeout)
-	defer cancel()
-	err := tuning.Extend(limited, store, table)
-	switch {
-	case err == nil:
-		return nil
-	case ctx.Err() != nil, limited.Err() == nil && schemas.CodeOf(err) == schemas.CodeUnavailable:
-		return fmt.Errorf("choose quantiles by a replay: %w", err)
-	}
-	c.config.Logger.WarnContext(ctx, "not all quantiles were chosen by a replay of the last week", "error", err)
-	return nil
 }

@@ -78,14 +78,15 @@ var ours = map[string][]string{
 	"jobs/collector": {"schemas", "schemas/columnar", "store/...", "jobs"},
 	"jobs/dataset":   {"schemas", "schemas/columnar", "store/...", "jobs"},
 	"jobs/trainer":   {"schemas", "schemas/columnar", "store/...", "jobs", "forecast/calendar", "forecast/train"},
+	"jobs/review":    {"schemas", "schemas/columnar", "store/...", "jobs", "autoscaler/balance", "autoscaler/tuning"},
 	"jobs/inference": {"schemas", "store/...", "jobs", "autoscaler/framework/...", "autoscaler/tuning"},
 
 	// The loop, over interfaces: no client of a cluster.
-	"controller":              {"schemas", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
+	"controller":              {"schemas", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
 	"controller/schedule":     {"schemas"},                                                       // arithmetic only
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// What was forecast against what came, read from the store.
-	"controller/accuracy": {"schemas", "schemas/columnar", "store/..."},
+	"controller/accuracy": {"jobs/review", "schemas", "schemas/columnar", "store/..."},
 	"controller/cluster":  {"schemas", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/..."},
 	// The import paths of the first release, which forward.
 	"controller/framework": {"autoscaler/framework/..."},
@@ -138,14 +139,14 @@ var heavy = map[string][]string{
 // linked says which binaries may link a library, however deep the import lies.
 var linked = map[string][]string{
 	"gorgonia.org/gorgonia/": {"cmd/trainer", "cmd/selfscale"},
-	"github.com/minio/":      {"cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale"},
+	"github.com/minio/":      {"cmd/review", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale"},
 	"k8s.io/client-go/":      {"cmd/collector", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale"},
 	// The types of everything, see controller/cluster/clientset: not for the steps.
 	"k8s.io/client-go/kubernetes/": {"cmd/controller", "cmd/api", "cmd/selfscale"},
 	"github.com/argoproj/":         {"cmd/controller", "cmd/api"},
 	"gonum.org/v1/plot/":           {"cmd/selfscale"},
 	// Who starts runs, and the steps, which belong to the trace of their run.
-	"go.opentelemetry.io/otel/exporters/": {"cmd/api", "cmd/selfscale", "cmd/controller", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference"},
+	"go.opentelemetry.io/otel/exporters/": {"cmd/api", "cmd/selfscale", "cmd/controller", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/review"},
 }
 
 // pkg is what is used of go list's answer.

@@ -2,6 +2,7 @@ package view
 
 import (
 	"context"
+	"time"
 
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -35,6 +36,8 @@ func (r *realised) known() bool { return r != nil && len(r.points) > 0 }
 // loadRealised reads the tables up to a head. A day whose table is damaged has no point.
 func (v *View) loadRealised(ctx context.Context, newest artifact.Head) (*realised, error) {
 	r := &realised{number: newest.Number}
+	var day time.Time
+	before := *r // without that day
 	for n := newest.Number - min(newest.Number, keptDays) + 1; n <= newest.Number; n++ {
 		head, err := v.store.ReadHead(ctx, schemas.DailyHead, n)
 		var table daily.Table
@@ -43,6 +46,12 @@ func (v *View) loadRealised(ctx context.Context, newest artifact.Head) (*realise
 		}
 		if err != nil && (schemas.CodeOf(err) == schemas.CodeUnavailable || ctx.Err() != nil) {
 			return nil, err
+		}
+		if err == nil && table.Day.Equal(day) { // it replaces an unfinished one
+			*r = before
+		}
+		if err == nil {
+			day, before = table.Day, *r
 		}
 		all := componentsOf(table)
 		if p, ok := point(table.Day, all); ok {

@@ -33,7 +33,7 @@ func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error
 		if schemas.CodeOf(err) == schemas.CodeUnavailable {
 			return err
 		}
-		if err == nil && t.Day.Before(table.Day) {
+		if err == nil && t.Day.Before(week[len(week)-1].Day) { // a day may have several heads
 			week = append(week, &t)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/jobs/review"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/columnar"
 	"github.com/self-scaling/self-scaling/store/artifact"
@@ -58,7 +59,7 @@ func Drifting(ctx context.Context, store *artifact.Store, before Drift) (d Drift
 	if err != nil || to.IsZero() {
 		return d, err
 	}
-	components, err := judge(ctx, store, window{from: to.Add(-driftDays), to: to, each: driftEach, ahead: driftAhead, since: since})
+	components, err := review.Accuracy(ctx, store, review.Window{From: to.Add(-driftDays), To: to, Each: driftEach, Ahead: driftAhead, Since: since})
 	for _, c := range components {
 		limit := drifts
 		if slices.Contains(before.Drifting, c.ID) {

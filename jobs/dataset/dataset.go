@@ -10,9 +10,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
@@ -70,17 +67,7 @@ func New(opts Options) jobs.Func {
 		if err != nil {
 			return err
 		}
-		if shards == nil {
-			shards = []string{}
-		}
-		list, err := json.Marshal(shards)
-		if err != nil {
-			return schemas.WithCode(schemas.CodeInternal, err)
-		}
-		if err := tell("run-id", opts.RunFile, []byte(env.Run)); err != nil {
-			return err
-		}
-		return tell("list of shards", opts.ShardsFile, append(list, '\n'))
+		return env.FanOut(shards, opts.RunFile, opts.ShardsFile)
 	}
 }
 
@@ -267,28 +254,4 @@ func (b *builder) manifest(shard string) artifact.Manifest {
 		Inputs: []artifact.Input{b.input}, From: b.from, To: b.to,
 		Labels: map[string]string{"step": b.snapshot.Step().String()},
 	}
-}
-
-// tell writes a file for the fan-out, completely or not at all. It does nothing if the
-// path is empty.
-func tell(what, path string, data []byte) error {
-	if path == "" {
-		return nil
-	}
-	f, err := os.CreateTemp(filepath.Dir(path), ".dataset-*")
-	if err != nil {
-		return schemas.Errorf(schemas.CodeUnavailable, "%s: %w", what, err)
-	}
-	defer os.Remove(f.Name()) // it no longer exists after a success
-	_, err = f.Write(data)
-	if closing := f.Close(); err == nil {
-		err = closing
-	}
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return schemas.Errorf(schemas.CodeUnavailable, "%s: %w", what, fmt.Errorf("write %s: %w", path, err))
-	}
-	return nil
 }

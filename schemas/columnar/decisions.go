@@ -28,6 +28,9 @@ var DecisionsSchema = &Schema{
 	),
 }
 
+// decisionRows is the size of a row group, of which a shard reads only its own.
+const decisionRows = 512
+
 // EncodeDecisions returns decisions as a Parquet file. No component may have
 // two of the same instant.
 func EncodeDecisions(decisions []schemas.Decision) ([]byte, error) {
@@ -54,7 +57,7 @@ func EncodeDecisions(decisions []schemas.Decision) ([]byte, error) {
 		if err != nil {
 			return nil, schemas.Errorf(schemas.CodeInvalidData, "decision for %s: %w", d.Component, err)
 		}
-		if b.rows() == GroupRows {
+		if b.rows() == decisionRows {
 			if err := w.Append(b.frame()); err != nil {
 				return nil, err
 			}
@@ -83,8 +86,13 @@ func EncodeDecisions(decisions []schemas.Decision) ([]byte, error) {
 // time. The columns must agree with the records. Members of a record that are no
 // longer known are left out, since files are kept for good.
 func DecodeDecisions(name string, data []byte) ([]schemas.Decision, error) {
+	return DecodeDecisionsOf(name, data, nil)
+}
+
+// DecodeDecisionsOf is [DecodeDecisions] for the wanted components. Nil wants all.
+func DecodeDecisionsOf(name string, data []byte, wanted func(schemas.ComponentID) bool) ([]schemas.Decision, error) {
 	var out []schemas.Decision
-	err := ScanDecisions(name, data, func(r DecisionRow) error {
+	err := ScanDecisionsOf(name, data, wanted, func(r DecisionRow) error {
 		var d schemas.Decision
 		if err := json.Unmarshal([]byte(r.Record), &d); err != nil {
 			return schemas.Errorf(schemas.CodeInvalidData, "%s: column record, row %d: %w", name, len(out), err)
@@ -112,12 +120,20 @@ type DecisionRow struct {
 // ScanDecisions calls yield with each row that [EncodeDecisions] wrote, ordered by
 // component and time. An error that yield returns ends it.
 func ScanDecisions(name string, data []byte, yield func(DecisionRow) error) error {
+	return ScanDecisionsOf(name, data, nil, yield)
+}
+
+// ScanDecisionsOf is [ScanDecisions] for the wanted components. Nil wants all.
+func ScanDecisionsOf(name string, data []byte, wanted func(schemas.ComponentID) bool, yield func(DecisionRow) error) error {
 	r, err := Open(DecisionsSchema, name, data)
 	if err != nil {
 		return err
 	}
-	return r.All(func(f Frame) error {
+	return r.some(wanted, func(f Frame) error {
 		for i := range f.Rows(DecisionsSchema) {
+			if wanted != nil && !wanted(componentAt(f, i)) {
+				continue
+			}
 			row := DecisionRow{
 				Component: componentAt(f, i), Time: Time(f[3].Ints[i]), MinReplicas: int32(f[7].Ints[i]),
 				Reason: schemas.Reason(f[9].Texts[f[9].Index[i]]), Record: f[12].Texts[f[12].Index[i]],

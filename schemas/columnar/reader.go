@@ -178,9 +178,25 @@ func (r *Reader) columns(i, n int) (f Frame, err error) {
 
 // All calls yield for each row group in turn, and checks the order of rows from
 // one to the next.
-func (r *Reader) All(yield func(Frame) error) error {
+func (r *Reader) All(yield func(Frame) error) error { return r.some(nil, yield) }
+
+// some is [Reader.All] without the groups that have no wanted component. Nil wants all.
+func (r *Reader) some(wanted func(schemas.ComponentID) bool, yield func(Frame) error) error {
 	var last Frame
 	for i := range r.Groups() {
+		if wanted != nil && r.Groups() > 1 {
+			names, err := r.names(i)
+			if err != nil {
+				return err
+			}
+			found := false
+			for row := 0; row < names.Rows(r.schema) && !found; row++ {
+				found = wanted(componentAt(names, row))
+			}
+			if !found {
+				continue
+			}
+		}
 		f, err := r.Group(i)
 		if err != nil {
 			return err

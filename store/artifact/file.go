@@ -31,6 +31,9 @@ type FileMeta struct {
 	To   time.Time `json:"to,omitzero"`
 	// Schema is the format of the content and its version, such as "samples.v1".
 	Schema string `json:"schema,omitempty"`
+	// First and Last are the first and the last component in the file. They are optional.
+	First schemas.ComponentID `json:"first,omitzero"`
+	Last  schemas.ComponentID `json:"last,omitzero"`
 }
 
 // Input returns a reference to the file for the manifest of what is made from it.

@@ -26,6 +26,7 @@ type Options struct {
 type Store struct {
 	bucket Bucket
 	opts   Options
+	span   Span
 }
 
 // New returns the store in a bucket. Most programs use [Open].
@@ -42,9 +43,7 @@ func New(b Bucket, opts Options) *Store {
 // Through returns a read-only store over a wrapper of the bucket, such as a cache. Close only the
 // original store.
 func (s *Store) Through(wrap func(Bucket) Bucket) *Store {
-	opts := s.opts
-	opts.ReadOnly = true
-	return New(wrap(s.bucket), opts)
+	return New(wrap(s.bucket), s.opts).Within(s.span)
 }
 
 // Close closes the bucket.

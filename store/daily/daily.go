@@ -7,8 +7,10 @@ package daily
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -38,6 +40,16 @@ func (t *Table) Of(id schemas.ComponentID) *Component {
 	return &t.Components[i]
 }
 
+// Unfinished returns the number of components whose review is not finished.
+func (t *Table) Unfinished() (n int) {
+	for i := range t.Components {
+		if t.Components[i].Unfinished {
+			n++
+		}
+	}
+	return n
+}
+
 // Component has the results of one day for one component.
 type Component struct {
 	ID schemas.ComponentID `json:"component"`
@@ -51,6 +63,9 @@ type Component struct {
 	Balance *Balance `json:"balance,omitempty"`
 	// NotReplayed says why the component cannot be replayed, if that is why it has no choice.
 	NotReplayed string `json:"notReplayed,omitempty"`
+	// Unfinished means that the review has failed for the component. Its choice is then that of
+	// the day before.
+	Unfinished bool `json:"unfinished,omitempty"`
 }
 
 // Balance compares a day of a component under self-scaling with the same day under the
@@ -142,11 +157,24 @@ func (a *Accuracy) Percent() (int32, bool) {
 	return int32(math.Round(100 * max(0, 1-a.Error/a.Usage))), true
 }
 
-// Write stores the table of a day. The table of a day never changes. If there is one
-// for this or a later day, Write does nothing.
+// Write stores the table of a day. If there is one for this or a later day, Write does nothing. Only
+// a table with fewer unfinished components replaces that of its day: of the heads of one day, the
+// newest one counts.
 func Write(ctx context.Context, store *artifact.Store, version string, t Table) error {
-	return write(ctx, store, schemas.DailyHead, "daily-"+t.Day.Format(time.DateOnly), version, t, t.Day.Add(24*time.Hour))
+	run := "daily-" + t.Day.Format(time.DateOnly)
+	if n := t.Unfinished(); n > 0 {
+		run += "-without-" + strconv.Itoa(n)
+	}
+	return write(ctx, store, schemas.DailyHead, run, version, t, t.Day.Add(24*time.Hour))
 }
+
+// Unfinished returns [Table.Unfinished] for the table of a head.
+func Unfinished(head artifact.Head) int {
+	n, _ := strconv.Atoi(head.Manifest.Labels[unfinishedLabel]) // a finished table has no label
+	return n
+}
+
+const unfinishedLabel = "unfinished"
 
 // WriteToday stores the table of the running day, up to t.Until. It does nothing if there is
 // a newer one.
@@ -155,16 +183,35 @@ func WriteToday(ctx context.Context, store *artifact.Store, version string, t Ta
 }
 
 func write(ctx context.Context, store *artifact.Store, p schemas.Pipeline, run, version string, t Table, to time.Time) error {
+	stands := errors.New("the stored table is as complete")
+	build := func(prev *artifact.Head) (artifact.Manifest, error) {
+		if prev != nil && prev.Manifest.To.Equal(to) && Unfinished(*prev) <= t.Unfinished() {
+			return artifact.Manifest{}, stands
+		}
+		f, err := Put(ctx, store, t)
+		m := artifact.Manifest{Kind: kind, Writer: version, Files: []artifact.File{f}, From: t.Day, To: to}
+		if n := t.Unfinished(); n > 0 {
+			m.Labels = map[string]string{unfinishedLabel: strconv.Itoa(n)}
+		}
+		return m, err
+	}
+	if _, _, err := store.Advance(ctx, p, run, build, artifact.Monotonic()); !errors.Is(err, stands) {
+		return err
+	}
+	return nil
+}
+
+// Put stores a table as a file, which no head names yet.
+func Put(ctx context.Context, store *artifact.Store, t Table) (artifact.File, error) {
 	data, err := json.Marshal(t)
 	if err != nil {
-		return schemas.Errorf(schemas.CodeInvalidData, "table of %s: %w", t.Day.Format(time.DateOnly), err)
+		return artifact.File{}, schemas.Errorf(schemas.CodeInvalidData, "table of %s: %w", t.Day.Format(time.DateOnly), err)
 	}
-	build := func(*artifact.Head) (artifact.Manifest, error) {
-		f, err := store.PutFile(ctx, kind, t.Day, ext, data, artifact.FileMeta{Rows: int64(len(t.Components)), From: t.Day, To: to, Schema: schema})
-		return artifact.Manifest{Kind: kind, Writer: version, Files: []artifact.File{f}, From: t.Day, To: to}, err
+	to := t.Until
+	if to.IsZero() {
+		to = t.Day.Add(24 * time.Hour)
 	}
-	_, _, err = store.Advance(ctx, p, run, build, artifact.Monotonic())
-	return err
+	return store.PutFile(ctx, kind, t.Day, ext, data, artifact.FileMeta{Rows: int64(len(t.Components)), From: t.Day, To: to, Schema: schema})
 }
 
 // Read returns the table of a head.
@@ -179,6 +226,9 @@ func Read(ctx context.Context, store *artifact.Store, head artifact.Head) (t Tab
 		}
 		if err := json.Unmarshal(data, &t); err != nil {
 			return Table{}, schemas.Errorf(schemas.CodeInvalidData, "%s: %w", f.Key, err)
+		}
+		if span := store.Span(); span != (artifact.Span{}) {
+			t.Components = slices.Clone(slices.DeleteFunc(t.Components, func(c Component) bool { return !span.Has(c.ID) }))
 		}
 		return t, nil
 	}

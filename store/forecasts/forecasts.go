@@ -94,7 +94,7 @@ type part struct {
 	file   *columnar.ForecastsWriter // nil between two files
 	// rows and components are the numbers of forecasts and components in the file.
 	rows, components int
-	newest           schemas.ComponentID
+	first, newest    schemas.ComponentID
 }
 
 // fileComponents is the number of components in one file of forecasts. An installation
@@ -135,7 +135,7 @@ func (w *Writer) add(ctx context.Context, f *schemas.Forecast) error {
 			}
 		}
 		if p.file == nil {
-			p.file = columnar.NewForecastsWriter()
+			p.file, p.first = columnar.NewForecastsWriter(), f.Component
 		}
 		p.components++
 		p.newest = f.Component
@@ -152,19 +152,16 @@ func (w *Writer) flush(ctx context.Context, p *part) error {
 	}
 	data, err := p.file.Close()
 	if err == nil {
-		err = w.put(ctx, p.schema, p.rows, data)
+		err = put(ctx, w.store, &w.manifest, w.now, artifact.FileMeta{Schema: p.schema, Rows: int64(p.rows), First: p.first, Last: p.newest}, data)
 	}
 	*p = part{schema: p.schema}
 	return err
 }
 
-func (w *Writer) put(ctx context.Context, schema string, rows int, data []byte) error {
-	return put(ctx, w.store, &w.manifest, w.now, schema, rows, data)
-}
-
 // put stores a file of a set and adds it to the set's manifest.
-func put(ctx context.Context, store *artifact.Store, m *artifact.Manifest, now time.Time, schema string, rows int, data []byte) error {
-	f, err := store.PutFile(ctx, kind, now, ext, data, artifact.FileMeta{Rows: int64(rows), From: m.From, To: m.To, Schema: schema})
+func put(ctx context.Context, store *artifact.Store, m *artifact.Manifest, now time.Time, meta artifact.FileMeta, data []byte) error {
+	meta.From, meta.To = m.From, m.To
+	f, err := store.PutFile(ctx, kind, now, ext, data, meta)
 	m.Files = append(m.Files, f)
 	return err
 }
@@ -177,7 +174,7 @@ func putDecisions(ctx context.Context, store *artifact.Store, m *artifact.Manife
 	if err != nil {
 		return err
 	}
-	return put(ctx, store, m, now, decisionsSchema, len(decisions), data)
+	return put(ctx, store, m, now, artifact.FileMeta{Schema: decisionsSchema, Rows: int64(len(decisions))}, data)
 }
 
 // Forecasts returns the number of added forecasts.
@@ -226,7 +223,7 @@ func read(ctx context.Context, store *artifact.Store, head artifact.Head, parts 
 		return Set{}, err
 	}
 	for _, f := range head.Manifest.Files {
-		if !slices.Contains(parts, f.Schema) {
+		if !slices.Contains(parts, f.Schema) || !store.Span().Meets(f.First, f.Last) {
 			continue
 		}
 		data, err := store.GetFile(ctx, f)
@@ -237,9 +234,9 @@ func read(ctx context.Context, store *artifact.Store, head artifact.Head, parts 
 		case forecastsSchema, metricsSchema:
 			var part []*schemas.Forecast
 			part, err = columnar.DecodeForecasts(f.Key, data)
-			s.Forecasts = append(s.Forecasts, part...)
+			s.Forecasts = append(s.Forecasts, slices.DeleteFunc(part, func(f *schemas.Forecast) bool { return !store.Span().Has(f.Component) })...)
 		case decisionsSchema:
-			s.Decisions, err = columnar.DecodeDecisions(f.Key, data)
+			s.Decisions, err = columnar.DecodeDecisionsOf(f.Key, data, store.Span().Has)
 		}
 		if err != nil {
 			return Set{}, err
@@ -266,7 +263,12 @@ func Describe(head artifact.Head) (Set, error) {
 // them in memory. It ends with yield's first error.
 func Scan(ctx context.Context, store *artifact.Store, head artifact.Head, yield func(*schemas.Forecast) error) error {
 	return scan(ctx, store, head, []string{forecastsSchema, metricsSchema}, func(name string, data []byte) error {
-		return columnar.ScanForecasts(name, data, yield)
+		return columnar.ScanForecasts(name, data, func(f *schemas.Forecast) error {
+			if !store.Span().Has(f.Component) {
+				return nil
+			}
+			return yield(f)
+		})
 	})
 }
 
@@ -274,13 +276,13 @@ func Scan(ctx context.Context, store *artifact.Store, head artifact.Head, yield 
 // form, sorted by component. It ends with yield's first error.
 func ScanDecisions(ctx context.Context, store *artifact.Store, head artifact.Head, yield func(columnar.DecisionRow) error) error {
 	return scan(ctx, store, head, []string{decisionsSchema}, func(name string, data []byte) error {
-		return columnar.ScanDecisions(name, data, yield)
+		return columnar.ScanDecisionsOf(name, data, store.Span().Has, yield)
 	})
 }
 
 func scan(ctx context.Context, store *artifact.Store, head artifact.Head, parts []string, decode func(string, []byte) error) error {
 	for _, f := range head.Manifest.Files {
-		if !slices.Contains(parts, f.Schema) {
+		if !slices.Contains(parts, f.Schema) || !store.Span().Meets(f.First, f.Last) {
 			continue
 		}
 		data, err := store.GetFile(ctx, f)
