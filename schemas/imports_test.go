@@ -69,7 +69,7 @@ var ours = map[string][]string{
 	"autoscaler/replay":            {"schemas", "autoscaler/replicas", "autoscaler/hpa"},
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/pretrained"},
-	"autoscaler/balance":           {"schemas", "schemas/columnar", "autoscaler/replay", "autoscaler/hpa", "store/..."},
+	"autoscaler/balance":           {"schemas", "schemas/columnar", "autoscaler/live", "autoscaler/replay", "autoscaler/hpa", "store/..."},
 	"autoscaler/live":              {"schemas", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
 	"autoscaler/tuning":            {"schemas", "autoscaler/framework", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
@@ -104,8 +104,8 @@ var ours = map[string][]string{
 	"api/access":         {"schemas", "api/access"},
 	"api/delegate":       {"schemas", "workflows", "api/wire", "api/access"}, // what the API leaves to the controller
 	"api/rollback":       {"store/artifact", "store/models", "api/wire"},
-	"api/view":           {"schemas", "schemas/columnar", "store/...", "api/wire", "autoscaler/replicas", "autoscaler/replay"}, // what steps left in the store
-	"api/wire":           {"schemas", "workflows"},                                                                             // the shapes, for whoever calls the API
+	"api/view":           {"schemas", "schemas/columnar", "store/...", "api/wire", "autoscaler/balance", "forecast/pretrained", "autoscaler/replicas", "autoscaler/replay"}, // what steps left in the store
+	"api/wire":           {"schemas", "workflows"},                                                                                                                          // the shapes, for whoever calls the API
 
 	// Mains, and what needs more than one package, choose implementations;
 	// nothing imports them.
