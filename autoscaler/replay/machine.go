@@ -166,7 +166,10 @@ func (m *Machine) SetBounds(minReplicas, maxReplicas int32) error {
 func (m *Machine) Totals() Totals { return m.totals }
 
 // Next replays the next minute. The result is valid until the next call.
-func (m *Machine) Next() *Minute {
+func (m *Machine) Next() *Minute { return m.next(m.spec.MinReplicas) }
+
+// next is [Machine.Next] with another minReplicas from [LiveDelay] on.
+func (m *Machine) next(late int32) *Minute {
 	period := m.config.HPA.SyncPeriod
 	m.minute = Minute{Start: m.Now(), CPU: math.NaN(), Memory: math.NaN()}
 	podTime := time.Duration(0)
@@ -177,6 +180,12 @@ func (m *Machine) Next() *Minute {
 		if m.now == begin {
 			m.judge()
 		}
+		until := end
+		if m.now >= begin+LiveDelay {
+			m.spec.MinReplicas = late
+		} else if m.spec.MinReplicas != late {
+			until = begin + LiveDelay
+		}
 		// Outside of its bounds, an autoscaler needs no recommendation.
 		if m.now >= m.stale && m.replicas >= m.spec.MinReplicas {
 			m.recommend()
@@ -185,7 +194,7 @@ func (m *Machine) Next() *Minute {
 		if n := m.state.Limit(&m.config.HPA, m.now, &m.spec, m.replicas, m.recommended); n != m.replicas {
 			m.scale(n)
 			m.minute.Changes++
-		} else if quiet := min(m.due, m.stale, end); quiet > next { // nothing that the autoscaler sees changes until then
+		} else if quiet := min(m.due, m.stale, until); quiet > next { // nothing that the autoscaler sees changes until then
 			last := end - period
 			for last >= quiet {
 				last -= period

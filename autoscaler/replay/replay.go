@@ -280,13 +280,27 @@ func (t *Totals) Count(m *Minute) {
 // is below the workload's own minReplicas has no effect. Each is called after every minute
 // if it is not nil. The Minute is its own only during the call.
 func Run(c Config, w *Workload, start time.Time, floors []int32, each func(*Minute)) (Totals, error) {
+	return RunLive(c, w, start, floors, nil, each)
+}
+
+// LiveDelay is the time by which a live floor acts later than the autoscaler does on the same usage.
+// The controller reads once a minute, and the autoscaler must then see what it has written.
+const LiveDelay = 30 * time.Second
+
+// RunLive is [Run] with a live floor for each minute as well, which holds from [LiveDelay] into its
+// minute on. Minutes after the last one have none.
+func RunLive(c Config, w *Workload, start time.Time, floors, live []int32, each func(*Minute)) (Totals, error) {
 	m, err := New(c, w, start)
 	if err != nil {
 		return Totals{}, err
 	}
-	for _, floor := range floors {
-		m.spec.MinReplicas = min(max(floor, w.MinReplicas), w.MaxReplicas)
-		minute := m.Next()
+	var held int32
+	for i, floor := range floors {
+		m.spec.MinReplicas = min(max(floor, held, w.MinReplicas), w.MaxReplicas)
+		if held = 0; i < len(live) {
+			held = live[i]
+		}
+		minute := m.next(min(max(floor, held, w.MinReplicas), w.MaxReplicas))
 		if each != nil {
 			each(minute)
 		}

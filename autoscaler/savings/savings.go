@@ -51,6 +51,8 @@ type Saving struct {
 	Advice Advice
 	// Match compares the replay with what really happened.
 	Match Match
+	// Coarse means that the days were replayed without live floors: see [Workload.MeasuredEvery].
+	Coarse bool
 	// Morning is the worst time under the workload's own autoscaler.
 	Morning Morning
 }
@@ -88,7 +90,7 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 		return nil, err
 	}
 	tuned := cheapest(others, price)
-	out := &Saving{}
+	out := &Saving{Coarse: w.Live && !past.Live}
 	var judged []walk
 	for i, x := range walked {
 		if !covered(&w.Workload, x.Start) {
@@ -131,7 +133,7 @@ type walk struct {
 // installation.
 func pastOf(w *Workload, to time.Time) *tuning.Past {
 	past := &tuning.Past{
-		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live, KeepsWindow: !w.Live,
+		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live && w.MeasuredEvery() == 1, KeepsWindow: !w.Live,
 		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(),
 	}
 	for r, trace := range w.Demand {

@@ -13,11 +13,7 @@ import (
 // Announced is [Review.Minutes] with announced floors as well. They play no part in a choice.
 func (r *Review) Announced(o *schemas.Outcome, announced schemas.Announcements, each func(*replay.Minute)) error {
 	s := settingOf(o)
-	floors, err := r.floorsOf(s)
-	if err != nil {
-		return err
-	}
-	floors = slices.Clone(floors)
+	floors := slices.Clone(r.floorsAt(s.quantile))
 	for _, a := range announced {
 		wanted := slices.Repeat([]int32{a.MinReplicas}, len(floors))
 		if a.Times > 0 {

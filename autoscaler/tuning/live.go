@@ -2,7 +2,6 @@ package tuning
 
 import (
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -91,8 +90,8 @@ type sight struct {
 	nowcast live.Nowcast
 }
 
-// seen returns the time of the newest reading in a minute. Like the autoscaler, the controller knows the
-// usage of the minute before.
+// seen returns the time of the newest reading in a minute. The controller knows the usage of the minute
+// before, but later than the autoscaler: see replay.LiveDelay.
 func (r *Review) seen(minute int) time.Time {
 	return r.start.Add(time.Duration(minute)*time.Minute - delay)
 }
@@ -120,19 +119,19 @@ func (r *Review) look() []sight {
 	return out
 }
 
-// floorsOf returns the floor of each minute: the higher one of the decided and the live floor.
-func (r *Review) floorsOf(s setting) ([]int32, error) {
+// liveFloors returns the live floor of each minute, or nil if the setting has none.
+func (r *Review) liveFloors(s setting) ([]int32, error) {
 	if s.live == 0 {
-		return r.floorsAt(s.quantile), nil
+		return nil, nil
 	}
-	s = setting{quantile: s.quantile, live: s.live}
+	s = setting{live: s.live}
 	if out := r.withLive[s]; out != nil {
 		return out, nil
 	}
 	if r.made.sights == nil {
 		r.made.sights = r.look()
 	}
-	out := slices.Clone(r.floorsAt(s.quantile))
+	out := make([]int32, r.days*minutesADay)
 	var follower live.Follower
 	for d := range r.days {
 		// The first week has no week before it, and is only there to choose from.
@@ -144,7 +143,7 @@ func (r *Review) floorsOf(s setting) ([]int32, error) {
 		for m := d * minutesADay; m < (d+1)*minutesADay; m++ {
 			if x := &r.made.sights[m]; x.allowed != nil {
 				x.allowed.Price = price
-				out[m] = max(out[m], follower.Next(x.allowed, &x.nowcast, r.seen(m)).Replicas)
+				out[m] = follower.Next(x.allowed, &x.nowcast, r.seen(m)).Replicas
 			}
 		}
 	}

@@ -34,7 +34,7 @@ type Review struct {
 	start    time.Time
 	days     int
 	made     *made
-	withLive map[setting][]int32 // floors, by quantile and price
+	withLive map[setting][]int32 // live floors
 	done     map[setting][]replay.Totals
 	walked   map[Price]*schemas.Choice // for the last day
 }
@@ -84,15 +84,15 @@ func (r *Review) of(s setting) ([]replay.Totals, error) {
 
 // run replays the review with a setting, from the week before the first day on.
 func (r *Review) run(s setting, each func(*replay.Minute)) error {
-	floors, err := r.floorsOf(s)
+	return r.under(s, r.floorsAt(s.quantile), each)
+}
+
+// under replays the review with the autoscaler and the live floors of a setting, and with decided floors.
+func (r *Review) under(s setting, floors []int32, each func(*replay.Minute)) error {
+	live, err := r.liveFloors(s)
 	if err != nil {
 		return err
 	}
-	return r.under(s, floors, each)
-}
-
-// under replays the review with the autoscaler of a setting, and with floors.
-func (r *Review) under(s setting, floors []int32, each func(*replay.Minute)) error {
 	w := r.past.Workload
 	if s.target > 0 {
 		w.Utilization = maps.Clone(w.Utilization)
@@ -101,7 +101,7 @@ func (r *Review) under(s setting, floors []int32, each func(*replay.Minute)) err
 	if s.stabilization > 0 {
 		w.StabilizeDown(s.stabilization)
 	}
-	_, err := replay.Run(replay.Config{}, &w, r.start, floors, each)
+	_, err = replay.RunLive(replay.Config{}, &w, r.start, floors, live, each)
 	return err
 }
 

@@ -49,7 +49,7 @@ func (r *Report) bargains() string {
 
 // caveats returns the notes on the capacities that were taken, and on replays that miss.
 func (r *Report) caveats() []string {
-	var notes, missed, limited []string
+	var notes, missed, limited, coarse []string
 	taken := map[string][]string{}
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
@@ -58,6 +58,9 @@ func (r *Report) caveats() []string {
 		}
 		if w.of.CPULimit > 0 && w.of.CPULimit <= w.of.Requests[schemas.CPU] && 7*w.Today.BadMinutes > calm*w.Days {
 			limited = append(limited, w.of.label())
+		}
+		if w.saving != nil && w.saving.Coarse {
+			coarse = append(coarse, w.of.label())
 		}
 		if w.misses() {
 			missed = append(missed, w.of.label())
@@ -75,6 +78,9 @@ func (r *Report) caveats() []string {
 	}
 	if len(limited) > 0 {
 		notes = append(notes, fmt.Sprintf("A CPU limit hides how high the peaks of %s are. Floors that cover them can cost much more than shown.", someOf(limited)))
+	}
+	if len(coarse) > 0 {
+		notes = append(notes, fmt.Sprintf("The usage of %s is not measured each minute, so the replay has no live floors.", someOf(coarse)))
 	}
 	if len(missed) > 0 {
 		notes = append(notes, fmt.Sprintf("The replay misses the real pods of %s. Requests or autoscaler may have changed, or something else sets the replicas.", someOf(missed)))
