@@ -27,6 +27,9 @@ const (
 	// forecasts of each model in the report. A model without a forecast has no
 	// lines.
 	forecastsFile = "forecasts.csv"
+	// quantilesFile has the same lines, with a column for each level in place of
+	// the median: q0.1 to q0.975.
+	quantilesFile = "quantiles.csv"
 	// reportFile is the report as --format json prints it, with the flags that
 	// another program needs.
 	reportFile = "report.json"
@@ -40,7 +43,7 @@ type exported struct {
 	Report      *backtest.Report `json:"report"`
 }
 
-// export writes the measured windows and every model's medians, so that other
+// export writes the measured windows and every model's forecasts, so that other
 // programs can be measured on the same windows. The numbers of the windows
 // begin at 1, in the order of their series.
 func export(ctx context.Context, dir string, named []history.Series, windows []backtest.Window, models []backtest.Model, report *backtest.Report, step time.Duration) error {
@@ -67,20 +70,33 @@ func export(ctx context.Context, dir string, named []history.Series, windows []b
 	if err != nil {
 		return err
 	}
-	medians, err := forecastAll(ctx, named, windows, models, o)
+	made, err := forecastAll(ctx, named, windows, models, o)
 	if err != nil {
 		return err
 	}
-	err = writeTable(out, forecastsFile, []string{"window", "model", "time", "median"}, func(row func(...string)) {
-		for i := range windows {
-			for k, f := range medians[i] {
-				for step := range f.values {
-					row(strconv.Itoa(i+1), models[k].Name(), f.origin.Add(time.Duration(step)*f.step).Format(time.RFC3339), number(f.values[step]))
+	write := func(name string, columns []string, levels []float64) error {
+		return writeTable(out, name, append([]string{"window", "model", "time"}, columns...), func(row func(...string)) {
+			for i := range windows {
+				for k, f := range made[i] {
+					for step := 0; f != nil && step < min(o.Horizon, f.Steps()); step++ {
+						cells := []string{strconv.Itoa(i + 1), models[k].Name(), f.Time(step).Format(time.RFC3339)}
+						for _, level := range levels {
+							cells = append(cells, number(f.At(step, level)))
+						}
+						row(cells...)
+					}
 				}
 			}
-		}
-	})
-	if err != nil {
+		})
+	}
+	if err := write(forecastsFile, []string{"median"}, []float64{.5}); err != nil {
+		return err
+	}
+	var columns []string
+	for _, level := range schemas.DefaultLevels() {
+		columns = append(columns, "q"+number(level))
+	}
+	if err := write(quantilesFile, columns, schemas.DefaultLevels()); err != nil {
 		return err
 	}
 	data, err := json.MarshalIndent(exported{int(step / time.Second), o.Season, o.Horizon, report}, "", "  ")
@@ -93,17 +109,9 @@ func export(ctx context.Context, dir string, named []history.Series, windows []b
 	return out.Commit()
 }
 
-// points has one model's medians for one window. It is empty if there is no
-// forecast.
-type points struct {
-	origin time.Time
-	step   time.Duration
-	values []float64
-}
-
-// forecastAll returns the medians of all models, by window.
-func forecastAll(ctx context.Context, named []history.Series, windows []backtest.Window, models []backtest.Model, o backtest.Options) ([][]points, error) {
-	made := make([][]points, len(windows))
+// forecastAll returns the forecasts of all models, by window. A missing one is nil.
+func forecastAll(ctx context.Context, named []history.Series, windows []backtest.Window, models []backtest.Model, o backtest.Options) ([][]*schemas.Forecast, error) {
+	made := make([][]*schemas.Forecast, len(windows))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
 	for i, w := range windows {
@@ -114,26 +122,18 @@ func forecastAll(ctx context.Context, named []history.Series, windows []backtest
 			s := named[w.Series]
 			past := o.Past(s.Series, w)
 			steps := min(o.Horizon, s.Len()-w.At)
-			made[i] = make([]points, len(models))
+			made[i] = make([]*schemas.Forecast, len(models))
 			for k, m := range models {
 				f, ok := m.Forecast(&past, steps)
 				if !ok || f == nil || f.Validate() != nil || f.Steps() < steps {
 					continue
 				}
-				made[i][k] = medians(f, steps)
+				made[i][k] = f
 			}
 			return nil
 		})
 	}
 	return made, g.Wait()
-}
-
-func medians(f *schemas.Forecast, steps int) points {
-	p := points{f.Origin, f.Step, make([]float64, steps)}
-	for i := range p.values {
-		p.values[i] = f.At(i, .5)
-	}
-	return p
 }
 
 // writeTable writes a CSV file line by line.

@@ -55,7 +55,8 @@ the collection does. --after is the time from its end to the forecast.
 --export writes the windows and our forecasts as CSV, so that other programs can be
 measured on the same windows: windows.csv (window,
 series, part, time, value; part is "history" or "actual"), forecasts.csv (window,
-model, time, median) and report.json. test/neuralprophet in the source uses it.`,
+model, time, median), quantiles.csv (the same with q0.1 to q0.975) and report.json.
+test/chronos and test/neuralprophet in the source use it.`,
 		Example: `  selfscale backtest --data usage.csv
   selfscale backtest --data m4-hourly.csv --step 1h --season 24 --horizon 48 --history 0 --origins 1
   selfscale backtest --data usage.csv --outage 36h --after 2h
