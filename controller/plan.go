@@ -68,7 +68,7 @@ const (
 func triggerOf(r *workflows.Run) string {
 	_, scheduled := schedule.Slot(r.Pipeline, r.ID)
 	switch {
-	case scheduled:
+	case scheduled, strings.HasPrefix(r.ID, nightPrefix):
 		return bySchedule
 	case strings.HasPrefix(r.ID, firstPrefix):
 		return byFirst

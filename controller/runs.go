@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -165,6 +166,8 @@ func (r *runs) begin(ctx context.Context, now time.Time, all []workflows.Run) er
 		if s, ok := first(r.config.Backfill, facts.until.Sub(facts.from), now, r.config.Pipelines, all); ok {
 			starts = append(starts, s)
 		} else if s, ok := resumed(r.config.Backfill, &facts, now, all); ok {
+			starts = append(starts, s)
+		} else if s, ok := nightly(&facts, now, all); ok && slices.ContainsFunc(r.config.Pipelines, isReview) {
 			starts = append(starts, s)
 		}
 	}

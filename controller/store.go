@@ -28,6 +28,7 @@ type facts struct {
 	held        bool   // the accepted models must not be replaced
 	daily       uint64 // number of the head of the newest daily table
 	judged      time.Time
+	unfinished  bool                                               // that table lacks the results of some components
 	accuracy    map[schemas.ComponentID]map[schemas.Resource]int32 // of the day that ends at judged, in percent
 }
 
@@ -86,7 +87,7 @@ func (c *Controller) readStore(ctx context.Context, now time.Time) error {
 	if first || trained || over {
 		c.kick("accuracy")
 	}
-	if first {
+	if first || over {
 		c.kick("runs")
 	}
 	return nil
@@ -113,6 +114,7 @@ func (f *facts) readDaily(ctx context.Context, store *artifact.Store) (bool, err
 		return false, err
 	}
 	f.daily, f.judged, f.accuracy = head.Number, head.Manifest.To, map[schemas.ComponentID]map[schemas.Resource]int32{}
+	f.unfinished = daily.Unfinished(head) > 0
 	for _, c := range table.Components {
 		f.accuracy[c.ID] = map[schemas.Resource]int32{}
 		for r, a := range c.Forecasts {

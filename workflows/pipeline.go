@@ -19,6 +19,7 @@ const (
 	DatasetJob   = "dataset"
 	TrainerJob   = "trainer"
 	InferenceJob = "inference"
+	ReviewJob    = "review"
 )
 
 // Step is one node of a pipeline.
@@ -193,7 +194,30 @@ func Full() Pipeline {
 	}
 }
 
-// Pipelines returns all pipelines.
+// Review returns the pipeline that looks back on a day. The controller starts it when the day is
+// measured to its end.
+func Review() Pipeline {
+	return Pipeline{
+		Name:        "review",
+		Description: "Judges yesterday's forecasts and floors, and chooses how each component is best scaled.",
+		Parameters:  []Parameter{now},
+		Steps: []Step{
+			{Name: ReviewPlan, Job: ReviewJob, Args: []string{"-plan"}, Attempts: attempts},
+			{Name: ReviewJob, Job: ReviewJob, FanOut: ReviewPlan, Attempts: attempts},
+			// A shard that fails does not hold back the results of the others.
+			{Name: "commit", Job: ReviewJob, Args: []string{"-commit"}, DependsOn: []string{ReviewPlan}, After: []string{ReviewJob}, Attempts: attempts},
+		},
+	}
+}
+
+// ReviewPlan is the step of [Review] that names its shards.
+const ReviewPlan = "plan"
+
+// All returns all pipelines.
+func All() []Pipeline { return append(Pipelines(), Review()) }
+
+// Pipelines returns the pipelines that need no [ReviewJob]. A controller that has only these reviews
+// each day in its own process.
 func Pipelines() []Pipeline { return []Pipeline{Cycle(), Collect(), Train(), Infer(), Full()} }
 
 // Validate returns an error for the first rule that the pipeline breaks. Names consist of letters,

@@ -16,7 +16,7 @@ import (
 
 func TestShippedPipelinesAreValid(t *testing.T) {
 	got := map[string]string{}
-	for _, p := range workflows.Pipelines() {
+	for _, p := range workflows.All() {
 		if err := p.Validate(); err != nil {
 			t.Error(err)
 		}
@@ -40,6 +40,7 @@ func TestShippedPipelinesAreValid(t *testing.T) {
 		"collect": "collector(collector)[]",
 		"train":   "dataset(dataset)[] trainer*(trainer)[dataset] commit(trainer)[trainer]",
 		"infer":   "inference(inference)[]",
+		"review":  "plan(review)[] review*(review)[plan] commit(review)[plan] after [review]",
 		"full":    "collector(collector)[] dataset(dataset)[collector] trainer*(trainer)[dataset] commit(trainer)[trainer] inference(inference)[commit]",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

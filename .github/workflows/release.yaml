@@ -42,7 +42,7 @@ jobs:
             docker build --file "$1" --target "$2" --build-arg VERSION="$GITHUB_REF_NAME" --tag "$REGISTRY/$2:${GITHUB_REF_NAME#v}-$ARCH" .
             docker push "$REGISTRY/$2:${GITHUB_REF_NAME#v}-$ARCH"
           }
-          for target in collector dataset inference controller api; do push Dockerfile.collector "$target"; done
+          for target in collector dataset inference review controller api; do push Dockerfile.collector "$target"; done
           for target in selfscale trainer; do push Dockerfile.trainer "$target"; done
         shell: bash
         env: {ARCH: "${{ matrix.arch }}"}
@@ -60,7 +60,7 @@ jobs:
       - name: One image for both architectures
         run: |
           version=${GITHUB_REF_NAME#v}
-          for name in collector dataset inference controller api selfscale trainer; do
+          for name in collector dataset inference review controller api selfscale trainer; do
             docker buildx imagetools create --tag "$REGISTRY/$name:$version" "$REGISTRY/$name:$version-amd64" "$REGISTRY/$name:$version-arm64"
           done
       - name: The chart as an OCI artefact

@@ -38,7 +38,7 @@ func main() {
 
 // generate returns the content of each file by its path.
 func generate() (map[string][]byte, error) {
-	pipelines, err := yaml.Marshal(workflows.Pipelines())
+	pipelines, err := yaml.Marshal(workflows.All())
 	if err != nil {
 		return nil, err
 	}

@@ -144,6 +144,14 @@ inference:
   serviceAccount:
     name: ""
     annotations: {}
+review:
+  # -- The step has the ServiceAccount of dataset: both need only the store.
+  image: {repository: review, tag: "", digest: ""}
+  args: []
+  activeDeadlineSeconds: 3600
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 512Mi}
 
 workflows:
   # -- The instanceID of Argo's controller, if it has one.
@@ -151,7 +159,7 @@ workflows:
   # -- The largest number of pods that one run has at a time.
   parallelism: 4
   # -- Seconds after which a run is stopped, including the time that it waits for an earlier run.
-  deadlines: {cycle: 900, collect: 600, train: 14400, infer: 600, full: 18000}
+  deadlines: {cycle: 900, collect: 600, train: 14400, infer: 600, full: 18000, review: 14400}
   # -- Seconds that finished Workflows are kept.
   ttl: {succeeded: 86400, failed: 604800}
   # -- Gives Argo's own containers in each pod the security context that the Pod Security

@@ -86,7 +86,7 @@ func assemble(ctx context.Context, o *options, at net.Addr, registry *prometheus
 	}
 	services := clusterservices.New(client, o.Namespace, clusterservices.Options{Scope: scope, Log: log})
 	c := api.Config{
-		View: shown, Services: services, TrainValues: services, Submitter: runs.Submitter(e.Submitter), Pipelines: workflows.Pipelines(),
+		View: shown, Services: services, TrainValues: services, Submitter: runs.Submitter(e.Submitter), Pipelines: e.Pipelines,
 		Records: records{record.NewReader(store)}, Sweep: sweep(o.store, drivers, config), Rollback: rollBack(o.store, drivers), Workflow: link(o, config), Page: web.Handler(""),
 		Name: "self-scaling", Version: programVersion(), Limits: api.Limits{Reads: o.reads, Writes: o.writes}, Metrics: registry, Log: log,
 	}

@@ -59,7 +59,7 @@ func report(ctx context.Context, args []string, stdout, stderr io.Writer) error 
 			return schemas.Errorf(schemas.CodeInvalidConfig, "flag -submitted must be a time as 2006-01-02T15:04:05Z, but is %q", submitted)
 		}
 	}
-	run, err := exit.Record(workflows.Pipelines(), time.Now())
+	run, err := exit.Record(workflows.All(), time.Now())
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,6 @@ import (
 	"github.com/self-scaling/self-scaling/controller/installation"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
-	"github.com/self-scaling/self-scaling/workflows"
 )
 
 // The time that a slot is left to the CronWorkflow which should start its run.
@@ -159,7 +158,7 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 	}
 	p.changes = &changes{Submitter: p.engine.Submitter, cluster: p.client, namespace: s.scope.Namespace, store: p.openStore, keep: keep}
 	p.loop = controller.Config{
-		Cluster: p.watched, Changed: p.watched.Changed(), Runs: runs.Submitter(p.engine.Submitter), Pipelines: workflows.Pipelines(), Store: p.openStore,
+		Cluster: p.watched, Changed: p.watched.Changed(), Runs: runs.Submitter(p.engine.Submitter), Pipelines: p.engine.Pipelines, Store: p.openStore,
 		Usage: p.sampler, Measured: p.sampler.Measured(),
 		Plans: plans, Suspended: p.engine.Suspended,
 		Backfill: time.Duration(install.Backfill),

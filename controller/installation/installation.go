@@ -256,7 +256,7 @@ func (i *Installation) Validate() error {
 }
 
 func (i *Installation) validateJobs() error {
-	programs := []string{workflows.CollectorJob, workflows.DatasetJob, workflows.TrainerJob, workflows.InferenceJob}
+	programs := []string{workflows.CollectorJob, workflows.DatasetJob, workflows.TrainerJob, workflows.InferenceJob, workflows.ReviewJob}
 	for _, name := range slices.Sorted(maps.Keys(i.Jobs)) {
 		j := i.Jobs[name]
 		switch {
@@ -274,7 +274,7 @@ func (i *Installation) validateJobs() error {
 		}
 	}
 	for _, name := range programs {
-		if _, ok := i.Jobs[name]; !ok && i.Engine == Jobs {
+		if _, ok := i.Jobs[name]; !ok && i.Engine == Jobs && name != workflows.ReviewJob {
 			return invalid("jobs.%s must be given where the engine is jobs", name)
 		}
 	}

@@ -59,7 +59,7 @@ func TestAnInstallationThatCannotWorkIsRefused(t *testing.T) {
 		{"runs that end before their grace", "parallelism: 8", "retention: {runs: 24h}", `retention.runs must be at least retention.grace, 48h0m0s, but is 24h0m0s`},
 		{"fewer models than none", "parallelism: 8", "retention: {models: -1}", `retention.models must be at least 1, or 0 for 31, but is -1`},
 		{"too many pods", "parallelism: 8", "parallelism: 5000", `parallelism must be from 1 to 1000, or 0 for 4, but is 5000`},
-		{"a program that is none", "  dataset: {", "  datasets: {", `jobs must be those of [collector dataset trainer inference], but has "datasets"`},
+		{"a program that is none", "  dataset: {", "  datasets: {", `jobs must be those of [collector dataset trainer inference review], but has "datasets"`},
 		{"a program without an image", "dataset: {image: registry.example/dataset:v1}", "dataset: {}", `jobs.dataset.image must be given`},
 		{"a program that is missing", "  dataset: {image: registry.example/dataset:v1}\n", "", `jobs.dataset must be given where the engine is jobs`},
 		{"a pull policy that is none", "imagePullPolicy: IfNotPresent", "imagePullPolicy: Sometimes", `jobs.collector.imagePullPolicy must be Always, IfNotPresent or Never, but is "Sometimes"`},

@@ -56,6 +56,12 @@ func Plan(ctx context.Context, env jobs.Env, size int) ([]string, error) {
 	return p.ids(), nil
 }
 
+// Shards returns what [Plan] has returned for a run. The error wraps [artifact.ErrNotFound] if there is no plan.
+func Shards(ctx context.Context, store *artifact.Store, run string) ([]string, error) {
+	p, err := planOf(ctx, jobs.Env{Store: store, Run: run})
+	return p.ids(), err
+}
+
 func newPlan(ctx context.Context, env jobs.Env, size int) (plan, error) {
 	p := plan{day: env.Now.Truncate(day).Add(-day), shards: map[string]artifact.Span{}}
 	measured, err := env.Store.Latest(ctx, schemas.SamplesHead)

@@ -210,7 +210,7 @@ func TestProgramsStartOnlyTheStepsAsJobs(t *testing.T) {
 		return false, nil, nil
 	})
 	s, err := batch.New(batch.Config{
-		Client: client, Namespace: namespace, Name: i.Name, Labels: i.Labels, Pipelines: workflows.Pipelines(), Jobs: jobs, Store: "$(STORE_URL)",
+		Client: client, Namespace: namespace, Name: i.Name, Labels: i.Labels, Pipelines: workflows.All(), Jobs: jobs, Store: "$(STORE_URL)",
 		Env: i.Env, EnvFrom: i.EnvFrom, Volumes: i.Volumes, VolumeMounts: i.VolumeMounts, ImagePullSecrets: i.ImagePullSecrets, NodeSelector: i.NodeSelector, Tolerations: i.Tolerations,
 		Shards: func(context.Context, string, string) ([]string, error) { return nil, nil },
 	})

@@ -177,7 +177,7 @@ func mustRender(t *testing.T, values string) []*unstructured.Unstructured {
 func submittedWorkflow(t *testing.T) *unstructured.Unstructured {
 	t.Helper()
 	client := dynamicfake.NewSimpleDynamicClient(runtime.NewScheme())
-	s, err := argo.New(argo.Config{Client: client, Namespace: namespace, Pipelines: workflows.Pipelines()})
+	s, err := argo.New(argo.Config{Client: client, Namespace: namespace, Pipelines: workflows.All()})
 	if err != nil {
 		t.Fatal(err)
 	}

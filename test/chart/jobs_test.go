@@ -21,7 +21,7 @@ func TestPlainJobsKeepTheStandardRestricted(t *testing.T) {
 		t.Fatal(err)
 	}
 	files, err := filepath.Glob("../../workflows/batch/testdata/*.yaml")
-	if want := len(workflows.Pipelines()); err != nil || len(files) != want {
+	if want := len(workflows.All()); err != nil || len(files) != want {
 		t.Fatalf("there are the golden files %v, %v, want %d", files, err, want)
 	}
 	for _, file := range files {

@@ -46,7 +46,7 @@ func TestPodsOfADay(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					for _, p := range workflows.Pipelines() {
+					for _, p := range workflows.All() {
 						got += len(p.Steps) * slots(plans[p.Name].Schedule)
 					}
 				}

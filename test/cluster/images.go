@@ -31,7 +31,7 @@ type product struct {
 }
 
 var products = []product{
-	{"Dockerfile.collector", ".", []string{"collector", "dataset", "inference", "controller", "api"}},
+	{"Dockerfile.collector", ".", []string{"collector", "dataset", "inference", "review", "controller", "api"}},
 	{"Dockerfile.trainer", ".", []string{"trainer", "selfscale"}},
 	{"test/load/Dockerfile", "test/load", []string{"load"}},
 }

@@ -89,7 +89,7 @@ func TestImages(t *testing.T) {
 	c := newCluster(t)
 	namespace := c.namespace(t, "restricted")
 	for name, says := range map[string]string{
-		"collector": "-store", "dataset": "-store", "inference": "-store", "controller": "-store", "api": "-store", "trainer": "-store", "selfscale": "serve",
+		"collector": "-store", "dataset": "-store", "inference": "-store", "review": "-store", "controller": "-store", "api": "-store", "trainer": "-store", "selfscale": "serve",
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.kubectl(t, strings.NewReplacer("NAME", name, "IMAGE", image(name)).Replace(`apiVersion: v1

@@ -111,12 +111,12 @@ func TestARecordThatCannotBeKeptDoesNotHoldTheRunUp(t *testing.T) {
 }
 
 func TestJobsAreHeldByGoldenFiles(t *testing.T) {
-	for _, p := range workflows.Pipelines() {
+	for _, p := range workflows.All() {
 		t.Run(p.Name, func(t *testing.T) {
 			client := newClient()
 			w := &workflowstest.World{}
 			startCluster(t, client, w)
-			c := config(client, workflows.Pipelines()...)
+			c := config(client, workflows.All()...)
 			c.EnvFrom = []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "self-scaling-s3"}}}}
 			s := start(t, c)
 			if _, err := s.Submit(t.Context(), workflows.Request{Pipeline: p.Name, RunID: "night-7", Parameters: map[string]string{"now": "2026-03-01T00:05:00Z"}}); err != nil {
@@ -273,7 +273,7 @@ func TestConfigurationsThatCannotWorkAreRefused(t *testing.T) {
 		{"a pipeline that is not valid", func(c *batch.Config) { c.Pipelines[0].Steps = nil }, "must have at least one step"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c := config(newClient(), workflows.Pipelines()...)
+			c := config(newClient(), workflows.All()...)
 			tt.change(&c)
 			if _, err := batch.New(c); schemas.CodeOf(err) != schemas.CodeInvalidConfig || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("New = %v, want %s with %q", err, schemas.CodeInvalidConfig, tt.want)
@@ -369,7 +369,7 @@ func TestAllStepsOfARunHaveOneInstant(t *testing.T) {
 	client := newClient()
 	w := &workflowstest.World{}
 	startCluster(t, client, w)
-	s := start(t, config(client, workflows.Pipelines()...))
+	s := start(t, config(client, workflows.All()...))
 	submitted, err := s.Submit(t.Context(), workflows.Request{Pipeline: "train", RunID: "r1"})
 	if err != nil {
 		t.Fatal(err)

@@ -150,3 +150,38 @@
     fanOut: ""
     job: inference
     name: inference
+- description: Judges yesterday's forecasts and floors, and chooses how each component
+    is best scaled.
+  name: review
+  parameters:
+  - default: ""
+    description: the instant for which the run is made, RFC 3339; repeating a run
+      with the same instant gives the same result
+    jobs: null
+    name: now
+  steps:
+  - after: null
+    args:
+    - -plan
+    attempts: 4
+    dependsOn: null
+    fanOut: ""
+    job: review
+    name: plan
+  - after: null
+    args: null
+    attempts: 4
+    dependsOn: null
+    fanOut: plan
+    job: review
+    name: review
+  - after:
+    - review
+    args:
+    - -commit
+    attempts: 4
+    dependsOn:
+    - plan
+    fanOut: ""
+    job: review
+    name: commit

@@ -51,7 +51,9 @@ labels:
 
 {{- define "self-scaling.serviceAccountName" -}}
 {{- $root := index . 0 -}}
-{{- (index $root.Values (index . 1)).serviceAccount.name | default (printf "%s-%s" (include "self-scaling.fullname" $root) (index . 1)) -}}
+{{- /* An account of its own would lack the cloud identity that an upgraded installation has given to the others. */ -}}
+{{- $program := ternary "dataset" (index . 1) (eq (index . 1) "review") -}}
+{{- (index $root.Values $program).serviceAccount.name | default (printf "%s-%s" (include "self-scaling.fullname" $root) $program) -}}
 {{- end -}}
 
 {{/* The pods of a program, as a label selector. Takes (list . component). */}}

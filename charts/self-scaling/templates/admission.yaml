@@ -110,7 +110,7 @@ old-workflows:
 {{- else }}
 {{- $images := list }}
 {{- $stepAccounts := list }}
-{{- range list "collector" "dataset" "trainer" "inference" }}
+{{- range list "collector" "dataset" "trainer" "inference" "review" }}
 {{- $images = append $images (include "self-scaling.image" (list $ .)) }}
 {{- $stepAccounts = append $stepAccounts (include "self-scaling.serviceAccountName" (list $ .)) }}
 {{- end }}

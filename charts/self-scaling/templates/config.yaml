@@ -35,7 +35,7 @@ retention:
 parallelism: {{ .Values.workflows.parallelism | int64 }}
 {{- if eq .Values.engine "jobs" }}
 jobs:
-  {{- range list "collector" "dataset" "trainer" "inference" }}
+  {{- range list "collector" "dataset" "trainer" "inference" "review" }}
   {{- $v := index $.Values . }}
   {{ . }}:
     image: {{ include "self-scaling.image" (list $ .) }}

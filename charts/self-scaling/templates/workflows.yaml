@@ -120,7 +120,8 @@ spec:
           - name: {{ quote $s.name }}
             template: {{ quote $s.name }}
             {{- range $s.after }}
-            {{- $after = append $after (printf "(%s.Succeeded || %s.Failed || %s.Errored)" . . .) }}
+            {{- /* Argo skips a fan-out without shards. */}}
+            {{- $after = append $after (printf "(%s.Succeeded || %s.Failed || %s.Errored || %s.Skipped)" . . . .) }}
             {{- end }}
             {{- with $after }}
             depends: {{ join " && " . }}

@@ -18,6 +18,7 @@ import (
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/clientset"
 	"github.com/self-scaling/self-scaling/controller/installation"
+	"github.com/self-scaling/self-scaling/jobs/review"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/datasets"
 	"github.com/self-scaling/self-scaling/workflows"
@@ -40,6 +41,7 @@ type Options struct {
 // Engine runs pipelines.
 type Engine struct {
 	Submitter workflows.Submitter
+	Pipelines []workflows.Pipeline
 	batch     *batch.Submitter
 	opts      Options
 	// announced has the UIDs of the CronWorkflows that [Engine.announce] is done with.
@@ -48,16 +50,19 @@ type Engine struct {
 
 // New returns the engine that the installation names.
 func New(o Options) (*Engine, error) {
-	e := &Engine{opts: o, announced: map[types.UID]bool{}}
+	e := &Engine{Pipelines: workflows.All(), opts: o, announced: map[types.UID]bool{}}
 	i := o.Installation
 	if i.Engine == installation.Argo {
-		s, err := argo.New(argo.Config{Client: o.Client.Dynamic, Namespace: o.Namespace, Name: i.Name, Labels: i.Labels, Pipelines: workflows.Pipelines(), Logger: o.Log})
+		s, err := argo.New(argo.Config{Client: o.Client.Dynamic, Namespace: o.Namespace, Name: i.Name, Labels: i.Labels, Pipelines: e.Pipelines, Logger: o.Log})
 		e.Submitter = s
 		return e, err
 	}
 	all, err := clientset.For(o.Client)
 	if err != nil {
 		return nil, err
+	}
+	if _, ok := i.Jobs[workflows.ReviewJob]; !ok { // a file that was written for version 0.1.0
+		e.Pipelines = workflows.Pipelines()
 	}
 	jobs := map[string]batch.Job{}
 	for name, j := range i.Jobs {
@@ -67,12 +72,15 @@ func New(o Options) (*Engine, error) {
 		}
 	}
 	s, err := batch.New(batch.Config{
-		Client: all, Namespace: o.Namespace, Name: i.Name, Labels: i.Labels, Pipelines: workflows.Pipelines(), Jobs: jobs,
+		Client: all, Namespace: o.Namespace, Name: i.Name, Labels: i.Labels, Pipelines: e.Pipelines, Jobs: jobs,
 		Store: storeOfSteps(i, o.StoreURL), Env: i.Env, EnvFrom: i.EnvFrom,
-		Shards: func(ctx context.Context, runID, _ string) ([]string, error) {
+		Shards: func(ctx context.Context, runID, step string) ([]string, error) {
 			store, err := o.Store(ctx)
 			if err != nil {
 				return nil, err
+			}
+			if step == workflows.ReviewPlan {
+				return review.Shards(ctx, store, runID)
 			}
 			return datasets.Shards(ctx, store, runID)
 		},

@@ -290,9 +290,9 @@ func newRuns(do *Commands, console Console) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&o.Pipeline, "pipeline", "", "only runs of this pipeline: cycle, collect, train, infer or full")
+	flags.StringVar(&o.Pipeline, "pipeline", "", "only runs of this pipeline: cycle, collect, train, infer, full or review")
 	flags.StringVar(&o.Phase, "phase", "", "only runs in this phase: Pending, Running, Succeeded, Failed or Stopped")
-	complete(cmd, "pipeline", "cycle", "collect", "train", "infer", "full")
+	complete(cmd, "pipeline", "cycle", "collect", "train", "infer", "full", "review")
 	complete(cmd, "phase", "Pending", "Running", "Succeeded", "Failed", "Stopped")
 	flags.IntVar(&o.Limit, "limit", 20, "number of runs to list")
 	flags.BoolVar(&o.Stop, "stop", false, "stop the run")

@@ -102,7 +102,7 @@ func upToSlash(names []string, typed int) []string {
 // the pipeline.
 func (c *Connection) runIDs(ctx context.Context, typed string) ([]string, error) {
 	q := client.Query{}
-	if pipeline, _, ok := strings.Cut(typed, "-"); ok && slices.ContainsFunc(workflows.Pipelines(), func(p workflows.Pipeline) bool { return p.Name == pipeline }) {
+	if pipeline, _, ok := strings.Cut(typed, "-"); ok && slices.ContainsFunc(workflows.All(), func(p workflows.Pipeline) bool { return p.Name == pipeline }) {
 		q.Pipeline = pipeline
 	}
 	runs, err := take(c.Runs(ctx, q), mostNames)

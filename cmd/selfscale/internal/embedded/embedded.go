@@ -15,6 +15,7 @@ import (
 	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/jobs"
 	"github.com/self-scaling/self-scaling/jobs/dataset"
+	"github.com/self-scaling/self-scaling/jobs/review"
 	"github.com/self-scaling/self-scaling/jobs/trainer"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
@@ -77,7 +78,7 @@ func New(c Config) (*Pipelines, error) {
 		}
 	}
 	submitter, err := local.New(local.Config{
-		Pipelines: workflows.Pipelines(),
+		Pipelines: workflows.All(),
 		Jobs: c.around(map[string]local.Func{
 			workflows.CollectorJob: step(func(_ local.Args, backfill time.Duration) jobs.Func { return c.Collector(backfill) }),
 			workflows.DatasetJob: step(func(args local.Args, _ time.Duration) jobs.Func {
@@ -109,6 +110,7 @@ func New(c Config) (*Pipelines, error) {
 					return trainer.New(cfg)(ctx, env)
 				}
 			}),
+			workflows.ReviewJob:    step(reviewPart),
 			workflows.InferenceJob: step(func(local.Args, time.Duration) jobs.Func { return c.Inference }),
 		}),
 		KeepRuns: cmp.Or(c.KeepRuns, 16),
@@ -119,6 +121,21 @@ func New(c Config) (*Pipelines, error) {
 		return nil, err
 	}
 	return &Pipelines{submitter, c.Backfill}, nil
+}
+
+// reviewPart returns the function for a step of the pipeline review.
+func reviewPart(args local.Args, _ time.Duration) jobs.Func {
+	switch args.Step {
+	case workflows.ReviewPlan:
+		return func(ctx context.Context, env jobs.Env) error {
+			shards, err := review.Plan(ctx, env, 0)
+			args.SetShards(shards)
+			return err
+		}
+	case workflows.ReviewJob:
+		return review.Shard
+	}
+	return review.Commit
 }
 
 // around calls Step at the start and the end of each job's steps.
@@ -142,6 +159,7 @@ func (c *Config) around(jobs map[string]local.Func) map[string]local.Func {
 func (c *Config) env(args local.Args) (env jobs.Env, backfill time.Duration, err error) {
 	program := jobs.Program{Name: args.Step, Clock: c.Clock, Flags: func(f *flag.FlagSet) {
 		f.DurationVar(&backfill, "backfill", 0, "")
+		f.Bool("plan", false, "")
 		f.Bool("commit", false, "")
 	}}
 	now, err := program.ParseFlags(args.Flags)

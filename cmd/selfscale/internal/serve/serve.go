@@ -181,7 +181,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 	}
 	counts := controller.NewMetrics(0)
 	s.controller, err = controller.New(controller.Config{
-		Cluster: w.cluster, Changed: w.changed, Usage: w.usage, Measured: w.measured, Runs: s.pipelines.Submitter(), Pipelines: workflows.Pipelines(),
+		Cluster: w.cluster, Changed: w.changed, Usage: w.usage, Measured: w.measured, Runs: s.pipelines.Submitter(), Pipelines: workflows.All(),
 		Store:     func(context.Context) (*artifact.Store, error) { return store, nil },
 		Plans:     plans,
 		Retention: w.sweeps,
@@ -200,7 +200,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 		return s, err
 	}
 	s.api, err = api.New(api.Config{
-		View: s.view, Services: w.services, TrainValues: w.trainValues, Submitter: runs.Submitter(s.pipelines.Submitter()), Pipelines: workflows.Pipelines(),
+		View: s.view, Services: w.services, TrainValues: w.trainValues, Submitter: runs.Submitter(s.pipelines.Submitter()), Pipelines: workflows.All(),
 		Records: records{record.NewReader(store)}, Sweep: s.sweep, Rollback: s.rollBack, Access: w.access, Page: web.Handler(""), Hosts: s.hosts(),
 		Version: version, Refresh: refresh, Simulation: w.simulation, Clock: w.clock, Metrics: s.metrics, Log: log,
 	})
