@@ -109,7 +109,7 @@ func (w *Window) read(ctx context.Context, store *artifact.Store, step time.Dura
 		if !start.Before(next) {
 			continue
 		}
-		err := forecasts.Scan(ctx, store, head, func(f *schemas.Forecast) error {
+		err := forecasts.ScanMedians(ctx, store, head, func(f *schemas.Forecast) error {
 			if f.Step != step {
 				return nil
 			}

@@ -79,6 +79,7 @@ type ForecastsWriter struct {
 	resources []schemas.Resource
 	file      *Writer // nil before the first forecast
 	rows      *builder
+	compact   bool
 	// of holds the forecasts of the newest component.
 	component schemas.ComponentID
 	of        map[schemas.Resource]*schemas.Forecast
@@ -174,7 +175,9 @@ func (w *ForecastsWriter) flush() error {
 
 // group writes a group of rows.
 func (w *ForecastsWriter) group() error {
-	err := w.file.Append(w.rows.frame())
+	f := w.rows.frame()
+	w.coarsen(f)
+	err := w.file.Append(f)
 	w.rows.reset()
 	return err
 }
@@ -248,6 +251,16 @@ func DecodeForecasts(name string, data []byte) ([]*schemas.Forecast, error) {
 // at once: it calls yield with each of them, in the same order, and ends with
 // yield's first error.
 func ScanForecasts(name string, data []byte, yield func(*schemas.Forecast) error) error {
+	return scanForecasts(name, data, false, yield)
+}
+
+// ScanMedians is [ScanForecasts] for readers that need only the level 0.5. It leaves the
+// other levels unread if the file has that one, which is several times as fast.
+func ScanMedians(name string, data []byte, yield func(*schemas.Forecast) error) error {
+	return scanForecasts(name, data, true, yield)
+}
+
+func scanForecasts(name string, data []byte, medians bool, yield func(*schemas.Forecast) error) error {
 	r, err := open(name, data)
 	if err != nil {
 		return err
@@ -260,12 +273,16 @@ func ScanForecasts(name string, data []byte, yield func(*schemas.Forecast) error
 		}
 		levels = append(levels, l)
 	}
-	table, resources := ForecastsSchema(levels), schemas.PodResources()
-	if metric := MetricForecastsSchema(levels); r.Attribute("schema") == metric.String() {
-		table, resources = metric, metrics
+	table, resources := ForecastsSchema, schemas.PodResources()
+	if r.Attribute("schema") == MetricForecastsSchema(levels).String() {
+		table, resources = MetricForecastsSchema, metrics
 	}
-	if err := r.conform(table); err != nil {
+	if err := r.conform(table(levels)); err != nil {
 		return err
+	}
+	if medians && slices.Contains(levels, .5) {
+		levels = []float64{.5}
+		r.schema = table(levels)
 	}
 	step, err := r.step()
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // Reader reads one file, row group by row group.
 type Reader struct {
 	name       string
-	schema     *Schema
+	schema     *Schema // the columns to read
 	file       *file.Reader
 	memory     memory.Allocator
 	first      []int64 // number of the first row of each group
@@ -165,7 +165,7 @@ func (r *Reader) columns(i, n int) (f Frame, err error) {
 	levels := make([]int16, rows)
 	for k, c := range r.schema.Columns[:n] {
 		f[k] = newVector(c, rows)
-		column, err := columnOf(r.file, i, k, r.memory)
+		column, err := columnOf(r.file, i, r.file.MetaData().Schema.ColumnIndexByName(c.Name), r.memory)
 		if err != nil {
 			return nil, schemas.Errorf(schemas.CodeCorrupt, "%s: column %s: %w", r.name, c.Name, err)
 		}

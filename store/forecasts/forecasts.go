@@ -56,6 +56,7 @@ func (s *Set) Supersedes(other *Set) bool {
 // its run, and the outcome is [artifact.Superseded].
 func Write(ctx context.Context, store *artifact.Store, version string, s Set, inputs []artifact.Input) (artifact.Head, artifact.Outcome, error) {
 	w := NewWriter(store, version, s)
+	w.newFile = columnar.NewForecastsWriter
 	for _, f := range slices.SortedStableFunc(slices.Values(s.Forecasts), func(a, b *schemas.Forecast) int { return a.Component.Compare(b.Component) }) {
 		w.Add(ctx, f)
 	}
@@ -82,6 +83,7 @@ type Writer struct {
 	store    *artifact.Store
 	manifest artifact.Manifest
 	now      time.Time
+	newFile  func() *columnar.ForecastsWriter
 	// resources and metrics are the current files.
 	resources, metrics part
 	written            int
@@ -103,7 +105,8 @@ type part struct {
 const fileComponents = 512
 
 // NewWriter returns a writer for a set with the description of s. It does not write
-// the forecasts and decisions in s.
+// the forecasts and decisions in s. Unlike [Write], it rounds the quantiles of many
+// components, see [columnar.NewCompactForecastsWriter].
 func NewWriter(store *artifact.Store, version string, s Set) *Writer {
 	m := artifact.Manifest{
 		Kind: kind, Run: s.Run, Step: StepName, Writer: version,
@@ -112,7 +115,7 @@ func NewWriter(store *artifact.Store, version string, s Set) *Writer {
 	if s.DataUntil.Before(s.Now) {
 		m.From = s.DataUntil
 	}
-	return &Writer{store: store, manifest: m, now: s.Now, resources: part{schema: forecastsSchema}, metrics: part{schema: metricsSchema}}
+	return &Writer{store: store, manifest: m, now: s.Now, newFile: columnar.NewCompactForecastsWriter, resources: part{schema: forecastsSchema}, metrics: part{schema: metricsSchema}}
 }
 
 // Add adds a forecast. The forecasts of a component must follow each other, and the
@@ -135,7 +138,7 @@ func (w *Writer) add(ctx context.Context, f *schemas.Forecast) error {
 			}
 		}
 		if p.file == nil {
-			p.file, p.first = columnar.NewForecastsWriter(), f.Component
+			p.file, p.first = w.newFile(), f.Component
 		}
 		p.components++
 		p.newest = f.Component
@@ -262,8 +265,17 @@ func Describe(head artifact.Head) (Set, error) {
 // Scan calls yield with each forecast in the set of a head, without holding all of
 // them in memory. It ends with yield's first error.
 func Scan(ctx context.Context, store *artifact.Store, head artifact.Head, yield func(*schemas.Forecast) error) error {
+	return scanWith(ctx, store, head, columnar.ScanForecasts, yield)
+}
+
+// ScanMedians is a faster [Scan] for readers that need only the level 0.5.
+func ScanMedians(ctx context.Context, store *artifact.Store, head artifact.Head, yield func(*schemas.Forecast) error) error {
+	return scanWith(ctx, store, head, columnar.ScanMedians, yield)
+}
+
+func scanWith(ctx context.Context, store *artifact.Store, head artifact.Head, decode func(string, []byte, func(*schemas.Forecast) error) error, yield func(*schemas.Forecast) error) error {
 	return scan(ctx, store, head, []string{forecastsSchema, metricsSchema}, func(name string, data []byte) error {
-		return columnar.ScanForecasts(name, data, func(f *schemas.Forecast) error {
+		return decode(name, data, func(f *schemas.Forecast) error {
 			if !store.Span().Has(f.Component) {
 				return nil
 			}
