@@ -13,7 +13,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -21,27 +20,31 @@ import (
 
 	clocktesting "k8s.io/utils/clock/testing"
 
+	"github.com/self-scaling/self-scaling/api/view"
 	"github.com/self-scaling/self-scaling/autoscaler"
 	"github.com/self-scaling/self-scaling/autoscaler/balance"
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
-	"github.com/self-scaling/self-scaling/controller/accuracy"
 	"github.com/self-scaling/self-scaling/forecast/train"
 	"github.com/self-scaling/self-scaling/jobs"
 	"github.com/self-scaling/self-scaling/jobs/collector"
 	"github.com/self-scaling/self-scaling/jobs/dataset"
 	"github.com/self-scaling/self-scaling/jobs/inference"
+	"github.com/self-scaling/self-scaling/jobs/review"
 	"github.com/self-scaling/self-scaling/jobs/trainer"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/artifact/filebucket"
 	"github.com/self-scaling/self-scaling/store/daily"
+	"github.com/self-scaling/self-scaling/store/forecasts"
+	"github.com/self-scaling/self-scaling/test/footprint"
 	"github.com/self-scaling/self-scaling/workflows"
 	"github.com/self-scaling/self-scaling/workflows/record"
 )
 
 var (
 	storeDays   = flag.Int("store-days", 1, "days that TestStoreSize simulates; after 35, only the balances grow")
+	storeQuick  = flag.Bool("store-quick", false, "forecast once a day and review once a week; the runs between store those results again, for their own times")
 	storeFolder = flag.String("store-folder", "", "empty folder in which TestStoreSize leaves its store")
 )
 
@@ -127,63 +130,101 @@ func kibibytes(folder string) (map[string]int64, error) {
 	})
 }
 
-// TestStoreSize runs the steps of an installation with the default schedules and retention.
-func TestStoreSize(t *testing.T) {
-	const day = 24 * time.Hour
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	ctx, clock, folder := t.Context(), clocktesting.NewFakeClock(time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)), cmp.Or(*storeFolder, t.TempDir())
-	bucket, err := filebucket.New(folder)
-	check(err)
-	store := artifact.New(dated{bucket, folder, clock}, artifact.Options{Clock: clock})
-	keep := artifact.DefaultSweepOptions()
-	keep.Expiry = artifact.DefaultExpiry()
+// newHundred returns the cluster, and the step that decides about it.
+func newHundred(t *testing.T) (hundred, jobs.Func) {
 	profile, err := autoscaler.Profile("default")
-	check(err)
+	check(t, err)
 	cluster := hundred{autoscaler.OnePolicy(schemas.DefaultPolicy())}
 	cluster.Mode, cluster.MaxReplicas = schemas.Auto, 100
-	decide := inference.New(inference.Config{Framework: autoscaler.Only(profile, cluster), Catalog: func(context.Context) (inference.Catalog, error) { return cluster, nil }})
+	return cluster, inference.New(inference.Config{Framework: autoscaler.Only(profile, cluster), Catalog: func(context.Context) (inference.Catalog, error) { return cluster, nil }})
+}
+
+// repeat stores the results of an earlier cycle as inference stores new ones.
+func repeat(t *testing.T, env jobs.Env, set forecasts.Set) {
+	ctx := t.Context()
+	w := forecasts.NewWriter(env.Store, env.Version, forecasts.Set{Run: env.Run, Now: env.Now, DataUntil: env.Now})
+	for _, f := range set.Forecasts {
+		f.Origin = env.Now
+		w.Add(ctx, f)
+	}
+	for i := range set.Decisions {
+		d := &set.Decisions[i]
+		for k := range d.Moves {
+			d.Moves[k].From = d.Moves[k].From.Add(env.Now.Sub(d.Time))
+		}
+		d.Run, d.Time, d.Applied = env.Run, env.Now, false
+	}
+	r, _, err := w.Record(ctx, &forecasts.Record{}, set.Decisions, nil)
+	check(t, err)
+	for i := range set.Decisions {
+		set.Decisions[i].Applied = true
+	}
+	_, err = r.Publish(ctx, env.Store, set.Decisions)
+	check(t, err)
+}
+
+// TestStoreSize runs the steps of an installation with the default schedules and retention. The heap has what a
+// standalone pod remembers of its store: the view of the API, and the ledger of the controller.
+func TestStoreSize(t *testing.T) {
+	ctx, clock, folder := t.Context(), clocktesting.NewFakeClock(night), cmp.Or(*storeFolder, t.TempDir())
+	bucket, err := filebucket.New(folder)
+	check(t, err)
+	store := artifact.New(dated{bucket, folder, clock}, artifact.Options{Clock: clock})
+	shown, err := view.New(store, view.Options{Dir: t.TempDir(), Share: 1, Clock: clock})
+	check(t, err)
+	defer shown.Close()
+	keep := artifact.DefaultSweepOptions()
+	keep.Expiry = artifact.DefaultExpiry()
+	cluster, decide := newHundred(t)
 	training := train.DefaultOptions()
-	training.Fit.Epochs, training.Examples = 1, training.Examples/8 // a better model is no larger
+	training.Fit.Epochs, training.Examples = 1, training.Examples/32 // a better model is no larger
 	var ledger balance.Ledger
+	var set forecasts.Set
+	var today daily.Table
 	backfill := 28 * day
 	for end := clock.Now().AddDate(0, 0, *storeDays); !clock.Now().After(end); clock.Step(schemas.DefaultStep) {
 		now := clock.Now()
+		since := now.Sub(now.Truncate(day))
 		env := jobs.Env{Store: store, Log: slog.New(slog.DiscardHandler), Run: now.Format("cycle-2006-01-02T150405Z"), Now: now, Version: "test"}
-		check(collector.New(cluster, collector.Options{Backfill: backfill})(ctx, env))
+		check(t, collector.New(cluster, collector.Options{Backfill: backfill})(ctx, env))
 		backfill = 0
-		check(decide(ctx, env))
-		check(record.Write(ctx, store, "test", workflows.Run{ID: env.Run, Pipeline: "cycle", Phase: workflows.Succeeded, Finished: &now}))
-		if today := (daily.Table{Day: now.Truncate(day), Until: now}); now.After(today.Day) {
-			check(ledger.Extend(ctx, store, &today, now))
-			check(daily.WriteToday(ctx, store, "test", today))
+		if *storeQuick && since != 12*time.Hour && set.Run != "" {
+			repeat(t, env, set)
+		} else {
+			check(t, decide(ctx, env))
+			set, _, err = forecasts.Latest(ctx, store)
+			check(t, err)
+			if today = (daily.Table{Day: now.Truncate(day)}); since > 0 {
+				check(t, ledger.Extend(ctx, store, &today, now))
+			}
+			check(t, shown.Refresh(ctx))
+		}
+		check(t, record.Write(ctx, store, "test", workflows.Run{ID: env.Run, Pipeline: "cycle", Phase: workflows.Succeeded, Finished: &now}))
+		if today.Day, today.Until = now.Truncate(day), now; since > 0 {
+			check(t, daily.WriteToday(ctx, store, "test", today))
 			continue
 		}
-		table, err := accuracy.Judge(ctx, store, now.Add(-day))
-		check(err)
-		check(tuning.Extend(ctx, store, &table))
-		check(ledger.Extend(ctx, store, &table, now))
-		check(daily.Write(ctx, store, "test", table))
+		if *storeQuick && now.Weekday() != time.Tuesday {
+			table, err := tuning.NewestTable(ctx, store, now)
+			check(t, err)
+			table.Day = now.Add(-day)
+			check(t, daily.Write(ctx, store, "test", table))
+		} else {
+			check(t, review.Run(ctx, env))
+		}
 		shards, err := dataset.Build(ctx, dataset.Options{}, env)
-		check(err)
+		check(t, err)
 		for _, env.Shard = range append(shards, "") {
-			check(trainer.New(trainer.Config{Options: training, Commit: env.Shard == ""})(ctx, env))
+			check(t, trainer.New(trainer.Config{Options: training, Commit: env.Shard == ""})(ctx, env))
 		}
 
 		size, err := kibibytes(folder) // which is largest before the sweep
-		check(err)
-		var memory runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&memory)
-		t.Logf("%s: heap %d KiB, store %v", now.Format(time.DateOnly), memory.HeapAlloc>>10, size)
+		check(t, err)
+		t.Logf("%s: heap %d KiB, store %v", now.Format(time.DateOnly), footprint.Live()>>10, size)
 		if size["all"] > 600<<10 {
 			t.Errorf("the store has %d MiB, want at most 600", size["all"]>>10)
 		}
 		_, err = store.Sweep(ctx, keep)
-		check(err)
+		check(t, err)
 	}
 }
