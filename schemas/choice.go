@@ -36,6 +36,10 @@ type Outcome struct {
 type Choice struct {
 	// Days is the number of days that were replayed.
 	Days int `json:"days"`
+	// Metric names the load, unless that is the CPU usage. The targets of the outcomes are then shares
+	// of PerPod, which is what one pod serves.
+	Metric string  `json:"metric,omitempty"`
+	PerPod float64 `json:"perPod,omitempty"`
 	// Alone is the autoscaler without a floor.
 	Alone Outcome `json:"alone"`
 	// Floor is the best floor with the target that the autoscaler has.
@@ -56,7 +60,7 @@ type Choice struct {
 // WithoutLive returns the choice for a time without live floors.
 func (c *Choice) WithoutLive() *Choice {
 	floor := *cmp.Or(c.Fallback, &c.Alone)
-	return &Choice{Days: c.Days, Alone: c.Alone, Floor: floor, Best: floor, Reached: c.Reached, Worse: c.Worse}
+	return &Choice{Days: c.Days, Metric: c.Metric, PerPod: c.PerPod, Alone: c.Alone, Floor: floor, Best: floor, Reached: c.Reached, Worse: c.Worse}
 }
 
 // Explain says what the replay shows.
@@ -72,7 +76,9 @@ func (c *Choice) Explain() string {
 // would. Autoscaler names the component's own one, such as "HorizontalPodAutoscaler/web".
 func (c *Choice) Advice(autoscaler string) string {
 	var settings []string
-	if c.Best.Target != c.Floor.Target {
+	if c.Best.Target != c.Floor.Target && c.Metric != "" {
+		settings = append(settings, fmt.Sprintf("a target of %.6g for %s instead of %.6g", c.PerPod*c.Best.Target, c.Metric, c.PerPod*c.Floor.Target))
+	} else if c.Best.Target != c.Floor.Target {
 		settings = append(settings, fmt.Sprintf("a target CPU utilization of %.0f %% instead of %.0f %%", 100*c.Best.Target, 100*c.Floor.Target))
 	}
 	if n := c.Best.StabilizationSeconds; n != 0 {
@@ -104,7 +110,7 @@ func (c *Choice) Tunes() bool {
 // is no advice, or if the component has no namespace or no HorizontalPodAutoscaler.
 func (c *Choice) Command(id ComponentID, autoscaler string) string {
 	kind, name, _ := strings.Cut(autoscaler, "/")
-	if !c.Tunes() || kind != "HorizontalPodAutoscaler" || id.Namespace == "" {
+	if !c.Tunes() || c.Metric != "" || kind != "HorizontalPodAutoscaler" || id.Namespace == "" {
 		return ""
 	}
 	if NeedsFloors(c.Best.StabilizationSeconds) {

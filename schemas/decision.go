@@ -32,6 +32,7 @@ const (
 	InsufficientData   Reason = "InsufficientData"   // too little history
 	StaleSamples       Reason = "StaleSamples"       // the newest sample is too old
 	NoRequests         Reason = "NoRequests"         // no resource has both a request and a forecast
+	NoLoad             Reason = "NoLoad"             // it scales on a queue, or names a load, and the work that arrives is not known
 	NoForecast         Reason = "NoForecast"         // no forecaster returned a forecast
 	InvalidForecast    Reason = "InvalidForecast"    // the forecast was NaN, infinite, negative or incomplete
 	ForecastOutOfRange Reason = "ForecastOutOfRange" // far above the highest usage ever measured
@@ -65,7 +66,7 @@ func (r Reason) HasFloor() bool {
 // people can do something about.
 func (r Reason) WantsAttention() bool {
 	switch r {
-	case InvalidPolicy, StaleSamples, NoRequests, NoForecast, InvalidForecast, ForecastOutOfRange, TargetNotScalable, NoAutoscaler, NoRoom, PluginError:
+	case InvalidPolicy, StaleSamples, NoRequests, NoLoad, NoForecast, InvalidForecast, ForecastOutOfRange, TargetNotScalable, NoAutoscaler, NoRoom, PluginError:
 		return true
 	}
 	return false
@@ -195,6 +196,8 @@ type Decision struct {
 	// Plateau is the usage at which pods have gone flat under a raised target. While there is
 	// one, the user's own target holds.
 	Plateau *Level `json:"plateau,omitempty"`
+	// Shortage warns that the forecast of the next day needs more pods than maxReplicas.
+	Shortage *Shortage `json:"shortage,omitempty"`
 	// Clamps holds the limits applied, in order: to the largest demand or, where
 	// there is none, to the operator's own minReplicas.
 	Clamps []Clamp `json:"clamps,omitempty"`

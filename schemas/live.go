@@ -3,12 +3,14 @@ package schemas
 import "time"
 
 // Live is the part of a decision that lets the controller compute a live floor: a floor from the
-// CPU usage of the last minutes. The autoscaler gets the higher one of the live floor and the floor
+// load of the last minutes. The autoscaler gets the higher one of the live floor and the floor
 // of the decision.
 type Live struct {
 	// Price is the price of a minute with too few pods, in minutes of one pod.
 	Price float64 `json:"price"`
-	// PerPod is the usage that one pod serves, in cores.
+	// Metric names the load that it follows. It is empty for the CPU usage.
+	Metric string `json:"metric,omitempty"`
+	// PerPod is the load that one pod serves, in cores or in the unit of the metric.
 	PerPod float64 `json:"perPod"`
 	// MaxReplicas is the highest live floor.
 	MaxReplicas int32  `json:"maxReplicas"`

@@ -2,6 +2,7 @@ package schemas
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"math"
 	"time"
@@ -96,6 +97,18 @@ type Policy struct {
 	// CreateHPA says whether self-scaling creates a HorizontalPodAutoscaler for a
 	// workload that has no autoscaler.
 	CreateHPA bool `json:"createHPA,omitempty"`
+
+	// Load is a query of Prometheus for the work that arrives, and LoadPerPod what one pod serves
+	// of it or of the autoscaler's own metric: see [Policy.Serves].
+	Load       string `json:"load,omitempty"`
+	LoadPerPod string `json:"loadPerPod,omitempty"`
+	// MaxWait is the time for which work may wait. 0 means [DefaultMaxWait] for a queue.
+	MaxWait Duration `json:"maxWait,omitempty"`
+	// MetricKind says what the metrics of the autoscaler measure: [KindLoad] or [KindQueue]. If it
+	// is empty, that follows from the autoscaler.
+	MetricKind string `json:"metricKind,omitempty"`
+	// Queue names the metric of the autoscaler that measures a queue, if it has one.
+	Queue string `json:"queue,omitempty"`
 }
 
 // DefaultPolicy returns the policy of a component without any settings.
@@ -229,7 +242,7 @@ func (p *Policy) Validate() error {
 	if p.MaxStep < 0 {
 		return Errorf(CodeInvalidConfig, "maxStep must not be negative, but is %d", p.MaxStep)
 	}
-	return p.Announced.Validate()
+	return cmp.Or(p.validateLoad(), p.Announced.Validate())
 }
 
 // Requests is what one pod of a component requests. A resource that is not

@@ -99,9 +99,14 @@ type Sample struct {
 	CPULimit *float64 `json:"cpuLimit,omitempty"`
 	// Custom is nil where the autoscaler scales on no such metric.
 	Custom *Metric `json:"custom,omitempty"`
-	// Minutes has the reading of each minute of the bucket, for CPU and memory, if the
+	// Minutes has the reading of each minute of the bucket, for each resource, if the
 	// source knows them.
 	Minutes map[Resource]Readings `json:"minutes,omitempty"`
+	// Backlog has the length of the autoscaler's queue in each minute, if the source knows it.
+	Backlog Readings `json:"backlog,omitempty"`
+	// StartCPU is the most cores that a pod has used for its start, if the source was asked for that.
+	// It is not stored.
+	StartCPU *float64 `json:"startCPU,omitempty"`
 	// Scaling is how the component was scaled, if the source knows it.
 	Scaling *Scaling `json:"scaling,omitempty"`
 }
@@ -165,6 +170,11 @@ func (s *Sample) Validate(step time.Duration) error {
 			if err := CheckQuantity(string(r)+" reading", v, r.Limit()); err != nil {
 				return err
 			}
+		}
+	}
+	for _, v := range s.Backlog {
+		if err := CheckQuantity("backlog", v, MaxCustom); err != nil && !math.IsNaN(v) {
+			return err
 		}
 	}
 	if s.Scaling != nil {

@@ -36,6 +36,10 @@ type Setup struct {
 	Window int32 `json:"window,omitempty"`
 	// Others means that the autoscaler also scales on other metrics.
 	Others bool `json:"others,omitempty"`
+	// Triggers describes these metrics. It is nil where they were not recorded.
+	Triggers *Triggers `json:"triggers,omitempty"`
+	// LoadProblem says why the query of [Policy.Load] has given no usable value.
+	LoadProblem string `json:"loadProblem,omitempty"`
 	// Behavior is the behavior of the autoscaler, as the API of Kubernetes has it.
 	Behavior json.RawMessage `json:"behavior,omitempty"`
 	// StartUp is the time from a pod's creation to Ready, 0 if it is unknown.

@@ -1,9 +1,11 @@
 package schemas
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,6 +42,10 @@ type Settings struct {
 	Announced         Announcements `json:"announced,omitzero" doc:"Floors that people announce for a time in which they expect more load than usual. The highest counts. A floor never exceeds maxReplicas."`
 	CreateHPA         *bool         `json:"createHPA,omitempty" doc:"Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that autoscaler when the mode is no longer Auto. The default is false."`
 	Profile           *string       `json:"profile,omitempty" minLength:"1" maxLength:"63" pattern:"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$" doc:"The name of the set of plugins that decides."`
+	Load              *string       `json:"load,omitempty" unit:"query" minLength:"1" maxLength:"1024" doc:"The Prometheus query for the work that arrives, in items a second. Floors then follow it, and the autoscaler goes on scaling on its queue. It needs loadPerPod, and may read only the metrics that the administrator allows."`
+	LoadPerPod        *string       `json:"loadPerPod,omitempty" unit:"load" minLength:"1" maxLength:"24" pattern:"^[0-9]+([.][0-9]+)?$" doc:"The load that one pod serves, such as 2.5. It is a string, in the unit of load or else of the autoscaler's own metric. For that metric, the default is its target divided by 0.7."`
+	MaxWait           *Duration     `json:"maxWait,omitempty" doc:"The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."`
+	MetricKind        *string       `json:"metricKind,omitempty" enum:"load,queue" doc:"The meaning of the autoscaler's metrics other than CPU and memory. load: work that arrives, whatever the number of pods. queue: work that waits. By default, it follows from the type of the trigger, the form of its query, or the name of the metric."`
 }
 
 // maxDuration is the longest duration that a setting can have.
@@ -83,7 +89,10 @@ func (s *Setting) rule() string {
 	if values := s.Tag.Get("enum"); values != "" {
 		return "must be " + strings.ReplaceAll(values, ",", " or ")
 	}
-	return "must be a name of " + s.Tag.Get("minLength") + " to " + s.Tag.Get("maxLength") + " characters"
+	if s.Tag.Get("unit") == "load" {
+		return perPodRule
+	}
+	return "must be a " + cmp.Or(s.Tag.Get("unit"), "name") + " of " + s.Tag.Get("minLength") + " to " + s.Tag.Get("maxLength") + " characters"
 }
 
 // Refusal returns the sentence that refuses a value of a setting, which is text as
@@ -114,6 +123,9 @@ func (s *Settings) Check(refuse func(name, message string)) {
 		case *string:
 			switch values := setting.Tag.Get("enum"); {
 			case value == nil:
+			case setting.Tag.Get("unit") == "load":
+				_, ok = perPod(*value)
+				ok, said = ok && len(*value) <= int(setting.number("maxLength")) && regexp.MustCompile(setting.Tag.Get("pattern")).MatchString(*value), strconv.Quote(*value)
 			case values != "":
 				ok, said = slices.Contains(strings.Split(values, ","), *value), strconv.Quote(*value)
 			default:

@@ -128,6 +128,12 @@ type Policy struct {
 	Hold         string  `json:"hold" doc:"The time for which a floor is not lowered" example:"0s"`
 	MaxStep      int32   `json:"maxStep" doc:"The largest rise of the floor in one decision, in replicas; 0 means no limit except the bounds"`
 
+	Load       string           `json:"load,omitempty" doc:"The Prometheus query for the work that arrives"`
+	LoadPerPod string           `json:"loadPerPod,omitempty" doc:"The load that one pod serves, if it is stated"`
+	MaxWait    schemas.Duration `json:"maxWait,omitempty" doc:"The time for which work may wait, if it is stated"`
+	MetricKind string           `json:"metricKind,omitempty" doc:"What the metrics of the autoscaler measure, if it is stated: load or queue"`
+	Queue      string           `json:"queue,omitempty" doc:"The metric of the autoscaler that measures a queue"`
+
 	Announced schemas.Announcements `json:"announced,omitempty" doc:"The announced floors"`
 
 	CreateHPA bool `json:"createHPA,omitempty" doc:"Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler"`
@@ -145,6 +151,7 @@ func NewPolicy(p *schemas.Policy) Policy {
 		Quantile: percent(p.Quantile), QuantileFrom: p.QuantileFrom, Protection: p.Protection, Tuning: p.Tuning, MaxTarget: percent(p.MaxTarget), TunedTarget: percent(p.TunedTarget), TunedWindow: p.TunedWindow,
 		CPULimit: percent(p.CPULimit), Capacity: p.Capacity(schemas.CPU).String(),
 		LeadTime: p.LeadTime.String(), Hold: p.Hold.String(), MaxStep: p.MaxStep, Announced: p.Announced, CreateHPA: p.CreateHPA,
+		Load: p.Load, LoadPerPod: p.LoadPerPod, MaxWait: p.MaxWait, MetricKind: p.MetricKind, Queue: p.Queue,
 	}
 }
 

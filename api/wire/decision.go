@@ -34,6 +34,7 @@ type Decision struct {
 	Live             *Live             `json:"live,omitempty" doc:"Present if the controller may raise the floor by the usage of the last minutes"`
 	Memory           *PodMemory        `json:"memory,omitempty" doc:"Which part of the memory counts; absent if memory takes no part, or if the number of pods is unknown"`
 	Plateau          *Plateau          `json:"plateau,omitempty" doc:"Present while the autoscaler keeps its own target, because the pods went flat under a raised one"`
+	Shortage         *Shortage         `json:"shortage,omitempty" doc:"Present if the forecast of the next day needs more pods than maxReplicas"`
 	MaxReplicas      int32             `json:"maxReplicas" doc:"The ceiling"`
 	Reason           schemas.Reason    `json:"reason" doc:"The reason, as a code" example:"FloorRaised"`
 	Message          string            `json:"message,omitempty" doc:"The reason, as a sentence"`
@@ -80,6 +81,13 @@ type PodMemory struct {
 	PerCore float64 `json:"perCore,omitempty" doc:"What comes with the work, in bytes for each core of the CPU demand"`
 }
 
+// Shortage is a demand that maxReplicas pods cannot serve.
+type Shortage struct {
+	Replicas int32     `json:"replicas" doc:"The highest number of pods that is needed"`
+	Allowed  int32     `json:"allowed" doc:"maxReplicas"`
+	From     time.Time `json:"from" doc:"The first time at which more are needed than allowed"`
+}
+
 // Plateau is a CPU usage that pods may be unable to exceed.
 type Plateau struct {
 	Cores float64   `json:"cores" doc:"The usage of one pod"`
@@ -89,8 +97,9 @@ type Plateau struct {
 // Live has the terms of live floors.
 type Live struct {
 	Price       float64 `json:"price" doc:"The price of a minute with too few pods, in minutes of one pod"`
-	PerPod      float64 `json:"perPod" doc:"The CPU usage that one pod serves, in cores"`
+	PerPod      float64 `json:"perPod" doc:"The load that one pod serves, in cores or in the unit of the metric"`
 	MaxReplicas int32   `json:"maxReplicas" doc:"The highest live floor"`
+	Metric      string  `json:"metric,omitempty" doc:"The load that live floors follow; absent for the CPU usage"`
 }
 
 // LiveFloor is a floor from the usage of the last minutes.
@@ -140,7 +149,7 @@ func NewDecision(d *schemas.Decision) Decision {
 	policy := NewPolicy(&d.Policy)
 	w := Decision{
 		Component: ComponentID(d.Component), Time: d.Time, Run: d.Run, Policy: &policy, Profile: d.Profile, Formula: string(d.Formula), Model: d.Model,
-		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau),
+		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau), Shortage: (*Shortage)(d.Shortage),
 		From: d.From, To: d.To, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince,
 		MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Reason: d.Reason, Message: d.Message, Expires: d.Expires, Applied: d.Applied, Replay: d.Replay, Advice: d.Advice, AdviceCommand: d.AdviceCommand,
 	}
@@ -163,7 +172,7 @@ func NewDecision(d *schemas.Decision) Decision {
 		w.Demands = append(w.Demands, Demand(x))
 	}
 	if l := d.Live; l != nil {
-		w.Live = &Live{l.Price, l.PerPod, l.MaxReplicas}
+		w.Live = &Live{l.Price, l.PerPod, l.MaxReplicas, l.Metric}
 	}
 	for _, m := range d.Moves {
 		w.Moves = append(w.Moves, Move(m))

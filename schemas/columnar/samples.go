@@ -64,7 +64,7 @@ var ReadingsSchema = func() *Schema {
 
 // Tables are the tables that hold samples. Each has files of its own.
 func Tables() []*Schema {
-	return []*Schema{SamplesSchema, MetricsSchema, ReadingsSchema, ScalingSchema}
+	return []*Schema{SamplesSchema, MetricsSchema, ReadingsSchema, ScalingSchema, LoadsSchema}
 }
 
 // TableOf returns the table of a file by the name of its schema.
@@ -104,6 +104,8 @@ type Row struct {
 	Readings *Readings
 	// Scaling is nil where it is not known.
 	Scaling *Scaling
+	// Loads is nil where single readings of the metric are not known.
+	Loads *Loads
 }
 
 // Readings are the readings of CPU and memory in each minute of a bucket.
@@ -176,7 +178,7 @@ func Join(a, b Row) (joined Row, conflict bool) {
 		}
 		joined.Readings = &both
 	}
-	joined.Scaling = joined.Scaling.joined(b.Scaling)
+	joined.Scaling, joined.Loads = joined.Scaling.joined(b.Scaling), joined.Loads.joined(b.Loads)
 	return joined, conflict
 }
 
@@ -268,28 +270,28 @@ func toRow(sample *schemas.Sample) (row Row, known bool) {
 			row.Custom.Reading = Reading{Units(schemas.Custom, u.Mean), Units(schemas.Custom, u.Max), int64(u.Count)}
 		}
 	}
-	row.Readings, row.Scaling = readingsOf(sample), scalingOf(sample.Scaling)
+	row.Readings, row.Scaling, row.Loads = readingsOf(sample), scalingOf(sample.Scaling), loadsOf(sample)
 	return row, row.in(SamplesSchema) || row.in(MetricsSchema)
 }
 
 func readingsOf(sample *schemas.Sample) *Readings {
-	known := false
-	fill := func(r schemas.Resource) (out [readings]int64) {
-		minutes := sample.Minutes[r]
-		for i := range out {
-			out[i] = Unknown
-			if len(minutes) == readings {
-				out[i] = Units(r, minutes[i])
-				known = known || out[i] != Unknown
-			}
-		}
-		return out
-	}
-	r := Readings{fill(schemas.CPU), fill(schemas.Memory)}
-	if !known {
+	cpu, hasCPU := byMinute(schemas.CPU, sample.Minutes[schemas.CPU])
+	memory, hasMemory := byMinute(schemas.Memory, sample.Minutes[schemas.Memory])
+	if !hasCPU && !hasMemory {
 		return nil
 	}
-	return &r
+	return &Readings{cpu, memory}
+}
+
+// byMinute returns the readings of a bucket in stored units, and whether any is known.
+func byMinute(r schemas.Resource, minutes schemas.Readings) (out [readings]int64, known bool) {
+	for i := range out {
+		if out[i] = Unknown; len(minutes) == readings {
+			out[i] = Units(r, minutes[i])
+			known = known || out[i] != Unknown
+		}
+	}
+	return out, known
 }
 
 // in reports whether a table has the row.
@@ -301,6 +303,8 @@ func (r *Row) in(table *Schema) bool {
 		return r.Readings != nil
 	case ScalingSchema:
 		return r.Scaling != nil
+	case LoadsSchema:
+		return r.Loads != nil
 	}
 	return r.CPU.Count != Unknown || r.Memory.Count != Unknown || r.Replicas != Unknown ||
 		r.CPURequest != Unknown || r.MemoryRequest != Unknown
@@ -418,6 +422,10 @@ func (s *Samples) EncodeTable(table *Schema) (data []byte, n int, err error) {
 			case ReadingsSchema:
 				b.ints(keys, r.Readings.CPU[:]...)
 				b.ints(keys+readings, r.Readings.Memory[:]...)
+				continue
+			case LoadsSchema:
+				b.ints(keys, r.Loads.Load[:]...)
+				b.ints(keys+readings, r.Loads.Backlog[:]...)
 				continue
 			case ScalingSchema:
 				for k, text := range []string{spell(r.Scaling.Pods), spell(r.Scaling.Ready), spell(r.Scaling.Floor), r.Scaling.Setup} {
@@ -544,6 +552,11 @@ func (s *SamplesReader) row(f Frame, i int) (Row, error) {
 		r.Readings = &Readings{}
 		for m := range readings {
 			r.Readings.CPU[m], r.Readings.Memory[m] = f[keys+m].Ints[i], f[keys+readings+m].Ints[i]
+		}
+	case LoadsSchema:
+		r.Loads = &Loads{}
+		for m := range readings {
+			r.Loads.Load[m], r.Loads.Backlog[m] = f[keys+m].Ints[i], f[keys+readings+m].Ints[i]
 		}
 	case ScalingSchema:
 		var texts [4]string

@@ -25,7 +25,7 @@ var ScalingSchema = &Schema{
 // ByMinute reports whether the files of a schema have a value for each minute. They are
 // kept for a few days only, and their rows belong to samples in another file.
 func ByMinute(schema string) bool {
-	return schema == ReadingsSchema.String() || schema == ScalingSchema.String()
+	return schema == ReadingsSchema.String() || schema == ScalingSchema.String() || schema == LoadsSchema.String()
 }
 
 // Scaling is a [schemas.Scaling] in stored units.

@@ -26,6 +26,7 @@ type input interface {
 
 // file reads the rows of a file in any form.
 type file struct {
+	load bool // see [Options]
 	name string
 	in   input
 	// any means that the file has series of any kind, with the columns series, time and

@@ -61,6 +61,10 @@ type component struct {
 	close bool
 
 	replicas, cpuRequest, memoryRequest, cpuLimit levels
+
+	load, backlog        usage
+	loadTarget           levels
+	memoryPeak, oomKills float64 // the highest ones
 }
 
 // reading has what was measured of a component at one time.
@@ -163,6 +167,7 @@ func (g *gatherer) begin(c *component, r *row, second int64) error {
 func (c *component) keep(length int64) {
 	c.addUp()
 	now := &c.now
+	c.memoryPeak, c.oomKills = higher(c.memoryPeak, now.memoryPeak), higher(c.oomKills, now.oomKills)
 	if now.replicas == 0 { // what is asleep uses nothing
 		now.cpu, now.memory = orZero(now.cpu), orZero(now.memory)
 	}
@@ -170,6 +175,9 @@ func (c *component) keep(length int64) {
 		i := c.buckets.place(bucket)
 		c.cpu.add(i, now.cpu)
 		c.memory.add(i, now.memory)
+		c.load.add(i, now.load)
+		c.backlog.add(i, now.backlog)
+		c.loadTarget.set(now.loadTarget, bucket)
 		c.replicas.set(now.replicas, bucket)
 		c.cpuRequest.set(now.cpuRequest, bucket)
 		c.memoryRequest.set(now.memoryRequest, bucket)
@@ -186,10 +194,12 @@ func (c *component) keep(length int64) {
 		c.close = true
 		c.cpu.minutes.set(c.before.second/60, 1, c.before.cpu)
 		c.memory.minutes.set(c.before.second/60, 1, c.before.memory)
+		c.load.minutes.set(c.before.second/60, 1, c.before.load)
 	}
 	for minute, last := c.covered(1); c.close && minute <= last; minute++ {
 		c.cpu.minutes.set(minute, now.within, now.cpu)
 		c.memory.minutes.set(minute, now.within, now.memory)
+		c.load.minutes.set(minute, now.within, now.load)
 	}
 }
 
@@ -290,7 +300,7 @@ func (g *gatherer) find(r *row) (*component, error) {
 // admit returns a new component for a row.
 func (g *gatherer) admit(r *row) *component {
 	id := r.id()
-	c := &component{id: id, namespace: id.Namespace, service: id.Service, name: id.Component, naming: r.naming, skipped: true}
+	c := &component{id: id, namespace: id.Namespace, service: id.Service, name: id.Component, naming: r.naming, skipped: true, oomKills: math.NaN()}
 	switch err := id.Validate(); {
 	case err != nil:
 		name := id.String()
@@ -475,8 +485,10 @@ func (g *gatherer) file(requests schemas.Requests) *File {
 		c.parts, c.round = nil, nil
 		c.cpu.average()
 		c.memory.average()
+		c.load.average()
+		c.backlog.average()
 		if d, _ := c.distances.usual(); d > 1 {
-			c.cpu.minutes, c.memory.minutes = minutes{}, minutes{}
+			c.cpu.minutes, c.memory.minutes, c.load.minutes = minutes{}, minutes{}, minutes{}
 		}
 		if g.valuesAreMemory() {
 			c.cpu, c.memory = c.memory, c.cpu
@@ -491,9 +503,9 @@ func minuteTime(m int64) time.Time { return time.Unix(m*60, 0).UTC() }
 // history returns the component's series, which end with the bucket before end.
 func (c *component) history(step, end int64, requests schemas.Requests) schemas.History {
 	h := schemas.History{Component: c.id, Series: map[schemas.Resource]*schemas.Series{}, Requests: c.requests(requests)}
-	for _, r := range schemas.PodResources() {
+	for _, r := range schemas.Resources() {
 		u := c.usage(r)
-		if len(u.count) == 0 {
+		if len(u.count) == 0 || r == schemas.Custom && h.Requests[r] == 0 {
 			continue
 		}
 		first := int64(c.buckets[0].first)
@@ -509,7 +521,9 @@ func (c *component) history(step, end int64, requests schemas.Requests) schemas.
 				s.Mean[bucket-first], s.Max[bucket-first] = u.mean[i], u.highest(i)
 			}
 		}
-		h.Series[r] = s
+		if h.Series[r] = s; r == schemas.Custom {
+			s.Metric = columnNames[loadColumn]
+		}
 	}
 	if v := c.replicas.newest(); v == v {
 		n := int32(v)
@@ -522,7 +536,7 @@ func (c *component) history(step, end int64, requests schemas.Requests) schemas.
 func (c *component) requests(requests schemas.Requests) schemas.Requests {
 	out := schemas.Requests{}
 	// A request of 0 counts as none, because no usage can be a share of it.
-	for r, levels := range map[schemas.Resource]levels{schemas.CPU: c.cpuRequest, schemas.Memory: c.memoryRequest} {
+	for r, levels := range map[schemas.Resource]levels{schemas.CPU: c.cpuRequest, schemas.Memory: c.memoryRequest, schemas.Custom: c.loadTarget} {
 		v := levels.newest()
 		if math.IsNaN(v) {
 			v = requests[r]
@@ -535,8 +549,11 @@ func (c *component) requests(requests schemas.Requests) schemas.Requests {
 }
 
 func (c *component) usage(r schemas.Resource) *usage {
-	if r == schemas.Memory {
+	switch r {
+	case schemas.Memory:
 		return &c.memory
+	case schemas.Custom:
+		return &c.load
 	}
 	return &c.cpu
 }

@@ -9,6 +9,9 @@
 // both summed over the component's pods. Requests, and the optional cpu_limit, are those of one
 // pod. An empty field means unknown, but the usage of a component with 0 replicas is then 0.
 //
+// Another load, such as requests a second, is in the columns load and load_target. The columns
+// backlog, memory_peak and oom_kills are for a report.
+//
 // # Other forms
 //
 // A text may have any common separator, decimal commas, a title above its header, other names
@@ -67,6 +70,8 @@ type Options struct {
 	// Labels select the rows with these values in their columns or labels, such as those of one
 	// cluster.
 	Labels map[string]string
+	// Load says that the column load counts also without load_target, because the caller knows the autoscaler.
+	Load bool
 }
 
 // File is the content of a history file.
@@ -82,6 +87,7 @@ type File struct {
 
 	components []*component // sorted
 	requests   schemas.Requests
+	load       bool
 }
 
 // Histories returns the components, sorted. The series of a component begin with
@@ -104,8 +110,12 @@ type Summary struct {
 	CPULimit float64
 	// Known is the length of all buckets with a row.
 	Known time.Duration
-	// CPU says that a row has its CPU.
-	CPU bool
+	// CPU says that a row has its CPU, and Load that one has another load.
+	CPU, Load bool
+	// MemoryPeak is the highest memory of a single pod, 0 if it is unknown.
+	MemoryPeak float64
+	// Watched says that the file counts OOM kills, and Killed that there was one.
+	Watched, Killed bool
 }
 
 // Summaries returns the components, sorted.
@@ -113,7 +123,7 @@ func (f *File) Summaries() []Summary {
 	out := make([]Summary, len(f.components))
 	for i, c := range f.components {
 		last := c.buckets[len(c.buckets)-1]
-		out[i] = Summary{c.id, c.requests(f.requests), orZero(c.cpuLimit.newest()), time.Duration(last.at+last.end-last.first) * f.Step, c.cpu.count != nil}
+		out[i] = Summary{c.id, c.requests(f.requests), orZero(c.cpuLimit.newest()), time.Duration(last.at+last.end-last.first) * f.Step, c.cpu.count != nil, c.load.count != nil, c.memoryPeak, c.oomKills >= 0, c.oomKills > 0}
 	}
 	return out
 }
@@ -159,7 +169,7 @@ func parse(ctx context.Context, name string, in input, opts Options) (*File, err
 		return nil, err
 	}
 	f := newFile(name, in, opts.Zone)
-	f.labels = opts.Labels
+	f.labels, f.load = opts.Labels, opts.Load
 	period := int64(0)
 	for step := int64(opts.Step / time.Minute); ; {
 		var g *gatherer
@@ -189,6 +199,8 @@ func parse(ctx context.Context, name string, in input, opts Options) (*File, err
 			f.sorted = nil
 			continue
 		}
-		return g.file(opts.Requests), nil
+		out := g.file(opts.Requests)
+		out.load = opts.Load
+		return out, nil
 	}
 }

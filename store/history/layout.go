@@ -3,6 +3,7 @@ package history
 import (
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -22,6 +23,11 @@ const (
 	cpuRequestColumn
 	memoryRequestColumn
 	cpuLimitColumn
+	loadColumn
+	loadTargetColumn
+	backlogColumn
+	memoryPeakColumn
+	oomKillsColumn
 	valueColumn // CPU or memory: the size of the values says which
 	tagColumn   // see [tag]
 	columnCount
@@ -29,8 +35,12 @@ const (
 )
 
 var columnNames = [columnCount]string{
-	"time", "namespace", "service", "component", "pod", "container", "cpu", "memory", "replicas", "cpu_request", "memory_request", "cpu_limit", "value", "label",
+	"time", "namespace", "service", "component", "pod", "container", "cpu", "memory", "replicas", "cpu_request", "memory_request", "cpu_limit",
+	"load", "load_target", "backlog", "memory_peak", "oom_kills", "value", "label",
 }
+
+// optional reports whether a kind of column may have words instead of a number, or come twice.
+func optional(kind int) bool { return cpuLimitColumn <= kind && kind < valueColumn }
 
 // column is a column of a file.
 type column struct {
@@ -64,6 +74,7 @@ var spellings = map[string]int{
 	"k8s pod name": podColumn, "kubernetes pod name": podColumn, "k8s container name": containerColumn,
 	"replicas": replicasColumn, "pods": replicasColumn, "replica count": replicasColumn, "pod count": replicasColumn,
 	"value": valueColumn,
+	"load":  loadColumn, "load target": loadTargetColumn, "backlog": backlogColumn, "memory peak": memoryPeakColumn, "oom kills": oomKillsColumn,
 }
 
 var spelledWords = regexp.MustCompile(`[^a-z0-9%]+`)
@@ -134,7 +145,9 @@ func resource(words []string) (kind int, scale float64, ok bool) {
 // column for CPU, memory or names has one series in each other column. Numeric says which columns
 // have numbers.
 func (f *file) layout(header []string, numeric []bool) ([]column, error) {
-	if !f.any && isPanel(header, numeric) {
+	// A series of a panel may be called load, too.
+	carries := slices.ContainsFunc(header, func(h string) bool { k := columnOf(h).kind; return k == loadTargetColumn || k == loadColumn && f.load })
+	if !f.any && !carries && isPanel(header, numeric) {
 		return f.panel(header), nil
 	}
 	columns := make([]column, len(header))
@@ -152,7 +165,7 @@ func (f *file) layout(header []string, numeric []bool) ([]column, error) {
 			switch {
 			case seen[k] == "":
 				seen[k] = h
-			case f.any || k == cpuLimitColumn:
+			case f.any || optional(k):
 				c.kind = ignored
 			case k == podColumn || k == componentColumn || k == serviceColumn || k == namespaceColumn || k == containerColumn:
 				if rank(h, k) > rank(seen[k], k) {
@@ -185,7 +198,7 @@ func (f *file) layout(header []string, numeric []bool) ([]column, error) {
 	switch {
 	case !has(timeColumn):
 		return nil, f.errorf("column time must be there, but the header has %s", headers(header))
-	case has(cpuColumn, memoryColumn, valueColumn):
+	case has(cpuColumn, memoryColumn, valueColumn, loadColumn):
 		for i, c := range columns {
 			switch {
 			case c.kind == valueColumn && has(cpuColumn, memoryColumn):

@@ -159,6 +159,11 @@ var limits = [columnCount]float64{
 	cpuRequestColumn:    schemas.MaxCPU,
 	memoryRequestColumn: schemas.MaxMemory,
 	cpuLimitColumn:      schemas.MaxCPU,
+	loadColumn:          schemas.MaxCustom,
+	loadTargetColumn:    schemas.MaxCustom,
+	backlogColumn:       schemas.MaxCustom,
+	memoryPeakColumn:    schemas.MaxMemory,
+	oomKillsColumn:      schemas.MaxCustom,
 	valueColumn:         schemas.MaxMemory,
 }
 

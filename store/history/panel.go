@@ -21,7 +21,7 @@ func isPanel(header []string, numeric []bool) bool {
 			times++
 		case i >= len(numeric) || !numeric[i]:
 			return false
-		case c.kind == ignored:
+		case c.kind == ignored || c.kind == loadColumn || c.kind == backlogColumn:
 			others = others || h != "" && h != pandasIndex && !strings.Contains(h, "%") && !strings.Contains(strings.ToLower(h), "percent")
 			pods = pods || isPod([]byte(h))
 		case c.kind >= cpuColumn && !strings.EqualFold(h, "core"):

@@ -40,6 +40,10 @@ func (s *sum) add(q *quantities) {
 	s.cpuRequest += q.cpuRequest
 	s.memoryRequest += q.memoryRequest
 	s.cpuLimit += q.cpuLimit
+	s.load += q.load
+	s.backlog += q.backlog
+	s.memoryPeak += q.memoryPeak
+	s.oomKills = higher(s.oomKills, q.oomKills)
 }
 
 // or returns the sum, with the values of another one where it has none.
@@ -183,6 +187,7 @@ func (c *component) addUp() {
 		if pod := e.containers.or(&e.own); e.nameless {
 			whole = pod
 		} else {
+			c.memoryPeak, pod.memoryPeak = higher(c.memoryPeak, higher(pod.memory, pod.memoryPeak)), math.NaN()
 			pods.add(&pod.quantities)
 		}
 	}
@@ -196,4 +201,12 @@ func (c *component) addUp() {
 		c.totals = c.totals || whole.n > 0
 	}
 	c.now.quantities, c.round = pods.or(&whole).quantities, c.round[:0]
+}
+
+// higher returns the higher one of the values that are known.
+func higher(a, b float64) float64 {
+	if b > a || math.IsNaN(a) {
+		return b
+	}
+	return a
 }

@@ -21,14 +21,20 @@ type row struct {
 
 // quantities are the numbers of a row. NaN is unknown.
 type quantities struct {
-	cpu, memory, replicas, cpuRequest, memoryRequest, cpuLimit, value float64
+	cpu, memory, replicas, cpuRequest, memoryRequest, cpuLimit float64
+	load, loadTarget, backlog, memoryPeak, oomKills, value     float64
 }
 
-var unknown = quantities{math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN()}
+var unknown = func() (q quantities) {
+	for _, v := range q.fields() {
+		*v = math.NaN()
+	}
+	return q
+}()
 
 // fields returns the quantities in the order of their columns.
-func (q *quantities) fields() [7]*float64 {
-	return [...]*float64{&q.cpu, &q.memory, &q.replicas, &q.cpuRequest, &q.memoryRequest, &q.cpuLimit, &q.value}
+func (q *quantities) fields() [12]*float64 {
+	return [...]*float64{&q.cpu, &q.memory, &q.replicas, &q.cpuRequest, &q.memoryRequest, &q.cpuLimit, &q.load, &q.loadTarget, &q.backlog, &q.memoryPeak, &q.oomKills, &q.value}
 }
 
 // in returns the quantity of a column.
@@ -66,7 +72,7 @@ func (f *file) set(r *row, c *column, field []byte) (err error) {
 		return nil
 	}
 	v, err := number(field, f.comma)
-	if err != nil && c.kind == cpuLimitColumn && !bytes.ContainsAny(field, "0123456789") { // such as <none>
+	if err != nil && optional(c.kind) && !bytes.ContainsAny(field, "0123456789") { // such as <none>
 		v, err = math.NaN(), nil
 	}
 	if err != nil {

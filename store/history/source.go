@@ -25,6 +25,7 @@ func (f *File) Samples(ctx context.Context, from, to time.Time, step time.Durati
 		}
 		// These are copies, because the passes below shorten them.
 		replicas, cpuRequest, memoryRequest, cpuLimit := c.replicas, c.cpuRequest, c.memoryRequest, c.cpuLimit
+		target := orZero(c.loadTarget.newest())
 		for b, i := range c.buckets.between(first, end) {
 			s = schemas.Sample{
 				Component: c.id, Start: minuteTime(b * minutes), CPU: c.cpu.at(i), Memory: c.memory.at(i),
@@ -34,7 +35,13 @@ func (f *File) Samples(ctx context.Context, from, to time.Time, step time.Durati
 				n := int32(*v)
 				s.Replicas = &n
 			}
-			if s.CPU == nil && s.Memory == nil && s.Replicas == nil && s.CPURequest == nil && s.MemoryRequest == nil {
+			if c.load.count != nil && (target > 0 || f.load) {
+				s.Custom = &schemas.Metric{Name: columnNames[loadColumn], Target: max(schemas.MinTarget, target), Usage: c.load.at(i)}
+			}
+			if u := c.backlog.at(i); u != nil && minutes == 1 {
+				s.Backlog = schemas.Readings{u.Mean}
+			}
+			if s.Readings() == 0 && s.Replicas == nil && s.CPURequest == nil && s.MemoryRequest == nil {
 				continue
 			}
 			if cpu > 0 && c.cpuRequest == nil {
@@ -43,8 +50,8 @@ func (f *File) Samples(ctx context.Context, from, to time.Time, step time.Durati
 			if memory > 0 && c.memoryRequest == nil {
 				s.MemoryRequest = &memory
 			}
-			for _, r := range schemas.PodResources() {
-				if readings := c.usage(r).minutes.readings(b*minutes, minutes); readings != nil {
+			for _, r := range schemas.Resources() {
+				if readings := c.usage(r).minutes.readings(b*minutes, minutes); readings != nil && (r != schemas.Custom || s.Custom != nil) {
 					if s.Minutes == nil {
 						s.Minutes = map[schemas.Resource]schemas.Readings{}
 					}

@@ -284,6 +284,8 @@ func (s *Snapshot) Histories(ctx context.Context, ids []schemas.ComponentID, fro
 type Minutes struct {
 	Component   schemas.ComponentID
 	CPU, Memory []float64
+	// Load and Backlog are the metric and the length of the queue. They are nil without a metric.
+	Load, Backlog []float64
 }
 
 // Minutes returns the single readings of the given components, which must be
@@ -294,26 +296,46 @@ func (s *Snapshot) Minutes(ctx context.Context, ids []schemas.ComponentID, from,
 		return nil, nil
 	}
 	found := make([]Minutes, len(ids))
-	err := s.scan(ctx, columnar.ReadingsSchema, Range{From: from, To: to, First: ids[0], Last: ids[len(ids)-1]}, func(id schemas.ComponentID, rows []columnar.Row) error {
-		i, ok := slices.BinarySearchFunc(ids, id, schemas.ComponentID.Compare)
-		if !ok {
-			return nil
-		}
-		m := &found[i]
-		if m.CPU == nil {
-			n := int(to.Sub(from) / time.Minute)
-			*m = Minutes{id, missing(n), missing(n)}
-		}
-		for j := range rows {
-			at := int(columnar.Time(rows[j].Start).Sub(from) / time.Minute)
-			for k := range rows[j].Readings.CPU {
-				m.CPU[at+k] = columnar.Quantity(schemas.CPU, rows[j].Readings.CPU[k])
-				m.Memory[at+k] = columnar.Quantity(schemas.Memory, rows[j].Readings.Memory[k])
+	n := int(to.Sub(from) / time.Minute)
+	for _, table := range []*columnar.Schema{columnar.ReadingsSchema, columnar.LoadsSchema} {
+		err := s.scan(ctx, table, Range{From: from, To: to, First: ids[0], Last: ids[len(ids)-1]}, func(id schemas.ComponentID, rows []columnar.Row) error {
+			i, ok := slices.BinarySearchFunc(ids, id, schemas.ComponentID.Compare)
+			if !ok {
+				return nil
 			}
+			if found[i].CPU == nil {
+				found[i] = Minutes{Component: id, CPU: missing(n), Memory: missing(n)}
+			}
+			for j := range rows {
+				found[i].set(int(columnar.Time(rows[j].Start).Sub(from)/time.Minute), &rows[j])
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
 		}
-		return nil
-	})
-	return slices.DeleteFunc(found, func(m Minutes) bool { return m.CPU == nil }), err
+	}
+	return slices.DeleteFunc(found, func(m Minutes) bool { return m.CPU == nil }), nil
+}
+
+// set takes the readings of a row that begins with a minute.
+func (m *Minutes) set(first int, row *columnar.Row) {
+	put := func(to *[]float64, r schemas.Resource, units []int64) {
+		if *to == nil {
+			*to = missing(len(m.CPU))
+		}
+		for k, v := range units {
+			(*to)[first+k] = columnar.Quantity(r, v)
+		}
+	}
+	if x := row.Readings; x != nil {
+		put(&m.CPU, schemas.CPU, x.CPU[:])
+		put(&m.Memory, schemas.Memory, x.Memory[:])
+	}
+	if x := row.Loads; x != nil {
+		put(&m.Load, schemas.Custom, x.Load[:])
+		put(&m.Backlog, schemas.Custom, x.Backlog[:])
+	}
 }
 
 // Scaled is how a component was scaled in each minute. An unknown number is -1.

@@ -50,7 +50,9 @@ func property(s *schemas.Setting) []string {
 	add := func(l ...string) { lines = append(lines, l...) }
 	tags := func(names ...string) {
 		for _, name := range names {
-			add("  " + name + ": " + s.Tag.Get(name))
+			if v, ok := s.Tag.Lookup(name); ok {
+				add("  " + name + ": " + v)
+			}
 		}
 	}
 	switch s.Type {
