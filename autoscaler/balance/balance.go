@@ -28,6 +28,8 @@ type Past struct {
 	Start time.Time
 	// CPU and Memory are the usage. An unknown value is NaN.
 	CPU, Memory []float64
+	// Load is the metric of the component, or nil.
+	Load []float64
 	// Scaled is how the component was scaled.
 	samples.Scaled
 	// Decided has the floors that mode Shadow has not written. It is nil in mode Auto.
@@ -81,7 +83,7 @@ func (p *Past) Balance(first int) (*daily.Balance, error) {
 		m := moment{i, need[i], p.Ready[i], p.Floor[i], false}
 		real.Short += count(m.short())
 		real.Hours += float64(p.Pods[i]) / 60
-		short += count(m.need > float64(other.ready[i])) - count(m.need > float64(was.ready[i]))
+		short += count(other.short(i)) - count(was.short(i))
 		more := (other.pods[i] - was.pods[i]) / 60
 		hours += more
 		if b.Shadow {
@@ -89,8 +91,8 @@ func (p *Past) Balance(first int) (*daily.Balance, error) {
 		}
 		b.Saved += max(0, more)
 		b.Spent += max(0, -more)
-		if m.alone = m.need > float64(other.ready[i]); b.Shadow {
-			m.alone, m.ready, m.floor = m.short(), other.ready[i], p.Decided[i]
+		if m.alone = other.short(i); b.Shadow {
+			m.alone, m.need, m.ready, m.floor = m.short(), other.need[i], other.ready[i], p.Decided[i]
 		}
 		if m.alone || m.short() {
 			moments = append(moments, m)

@@ -31,15 +31,18 @@ type course struct {
 	pods []float64 // the mean over the minute
 	// begins and ready have the pods at its beginning: all of them, and the Ready ones.
 	begins, ready []int32
+	need          []float64 // see [replay.Workload.Needs]
 	// matched counts the minutes in which a replay as it was has the real number of pods, or
 	// one more or less.
 	matched int
 }
 
+func (c *course) short(minute int) bool { return c.need[minute] > float64(c.ready[minute]) }
+
 // asItWas replays what has happened. It takes the view with which the replay comes closest.
 func (p *Past) asItWas(stretches []stretch, need []float64, first int) (best *course, err error) {
 	for _, v := range views {
-		c, err := p.replay(stretches, v, p.Floor, inForce)
+		c, err := p.replay(stretches, v, p.Floor, recorded)
 		if err != nil {
 			return nil, err
 		}
@@ -87,7 +90,24 @@ func (p *Past) replay(stretches []stretch, v view, floors []int32, tune func(*sc
 			c.pods[from], c.ready[from] = minute.Replicas, minute.Ready
 		}
 	}
+	c.need = p.needs(stretches, c.ready)
 	return c, nil
+}
+
+// needs returns the pods that each minute needs if some are Ready, NaN for one that cannot be compared.
+func (p *Past) needs(stretches []stretch, ready []int32) []float64 {
+	out := slices.Repeat([]float64{math.NaN()}, len(ready))
+	for _, s := range stretches {
+		if s.workload != nil {
+			copy(out[s.from:], s.workload.Needs(p.Start.Add(time.Duration(s.from)*time.Minute), ready[s.from:s.to]))
+		}
+	}
+	for i := range out {
+		if p.Pods[i] < 0 || p.Ready[i] < 0 {
+			out[i] = math.NaN()
+		}
+	}
+	return out
 }
 
 // end returns the end of the minutes from the given one on that have the same setup.
@@ -123,9 +143,8 @@ func (p *Past) describe() (all []stretch, need []float64) {
 	if p.Policy != nil {
 		policy = *p.Policy
 	}
-	usage := replay.Usage{Start: p.Start, CPU: p.CPU, Memory: p.Memory, Pods: replay.Counts(p.Pods), Ready: replay.Counts(p.Ready)}
-	need = slices.Repeat([]float64{math.NaN()}, len(p.Pods))
-	for from := 0; from < len(need); {
+	usage := replay.Usage{Start: p.Start, CPU: p.CPU, Memory: p.Memory, Load: p.Load, Pods: replay.Counts(p.Pods), Ready: replay.Counts(p.Ready)}
+	for from := 0; from < len(p.Pods); {
 		s := stretch{from: from, to: p.end(from)}
 		if p.Setups[from] != nil {
 			setup := *p.Setups[from]
@@ -134,16 +153,9 @@ func (p *Past) describe() (all []stretch, need []float64) {
 			}
 			s.workload, _ = replay.Describe(&setup, policy, usage) // the nightly choice tells the reason
 		}
-		for ; from < s.to; from++ {
-			if w := s.workload; w != nil && p.Pods[from] >= 0 && p.Ready[from] >= 0 {
-				if need[from] = w.Need(p.Start.Add(time.Duration(from) * time.Minute)); need[from] > float64(w.MaxReplicas) {
-					need[from] = 0
-				}
-			}
-		}
-		all = append(all, s)
+		all, from = append(all, s), s.to
 	}
-	return all, need
+	return all, p.needs(all, p.Ready)
 }
 
 // tuned is a target and a window in place of the user's own. 0 leaves the user's.
@@ -153,6 +165,11 @@ type tuned struct {
 }
 
 func inForce(s *schemas.Setup) tuned { return tuned{s.Target, s.Window} }
+
+// recorded also has the target of an autoscaler that self-scaling has created, which is not borrowed.
+func recorded(s *schemas.Setup) tuned {
+	return tuned{cmp.Or(s.Target, s.Utilization[schemas.CPU]), s.Window}
+}
 
 // otherWay returns the target and the window of the way of scaling that has not happened.
 func (p *Past) otherWay(*schemas.Setup) tuned {

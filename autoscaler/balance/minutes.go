@@ -24,8 +24,8 @@ func (p *Past) Minutes() ([]Minute, error) {
 	}
 	out := make([]Minute, len(need))
 	for i, n := range need {
-		happened, replayed := n > float64(p.Ready[i]), n > float64(other.ready[i])
-		if replayed == (n > float64(was.ready[i])) {
+		happened, replayed := n > float64(p.Ready[i]), other.short(i)
+		if replayed == was.short(i) {
 			replayed = happened
 		}
 		if out[i] = (Minute{!math.IsNaN(n), happened, replayed}); p.Decided != nil {

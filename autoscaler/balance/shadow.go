@@ -76,7 +76,7 @@ func (s *shadow) floors(p *Past) []int32 {
 		}
 		for m := int(max(0, d.at.Sub(p.Start)+time.Minute-1) / time.Minute); m < len(out) && at(m).Before(d.until); m++ {
 			if out[m] = d.floor; d.live != nil { // the controller knows the usage of the minute before
-				out[m] = max(d.floor, follower.Follow(d.live.Live, d.live.leadTime, p.CPU[:m], at(m-1)).Replicas)
+				out[m] = max(d.floor, follower.Follow(d.live.Live, d.live.leadTime, p.followed(d.live.Live, m), at(m-1)).Replicas)
 			}
 		}
 		if d.until.Before(at(len(out) - 2*again)) {
@@ -88,4 +88,12 @@ func (s *shadow) floors(p *Past) []int32 {
 	}
 	s.start, s.known = p.Start, out
 	return out
+}
+
+// followed returns the readings before a minute that live floors follow.
+func (p *Past) followed(l *schemas.Live, minute int) []float64 {
+	if l.Metric != "" {
+		return p.Load[:min(minute, len(p.Load))]
+	}
+	return p.CPU[:minute]
 }

@@ -73,7 +73,7 @@ func (l *Ledger) Extend(ctx context.Context, store *artifact.Store, table *daily
 			if !ok {
 				continue
 			}
-			p := Past{Start: start, CPU: minutes[k].CPU, Memory: minutes[k].Memory, Scaled: scaled[i], Policy: policies[id]}
+			p := Past{Start: start, CPU: minutes[k].CPU, Memory: minutes[k].Memory, Load: minutes[k].Load, Scaled: scaled[i], Policy: policies[id]}
 			if p.Policy.Mode == schemas.Shadow {
 				p.Decided = l.of(id).floors(&p)
 			}

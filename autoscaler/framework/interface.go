@@ -155,6 +155,8 @@ type Candidate struct {
 	Pods []float64
 	// NotReplayed says why the component gets no nightly choice. It may be empty.
 	NotReplayed string
+	// LoadProblem says why the query of the policy has given no usable value in the newest bucket.
+	LoadProblem string
 	// Plateau is that of the decision: see [schemas.Decision].
 	Plateau *schemas.Level
 	// Target is the workload of the component. It is nil if there is no cluster.
@@ -199,6 +201,8 @@ type Target struct {
 	Conflict string
 	// CurrentReplicas is the current number of pods.
 	CurrentReplicas int32
+	// MaxReplicas is that of the autoscaler, 0 if it is that of the policy.
+	MaxReplicas int32
 	// CapacityLeft is the number of further pods of this size that the cluster has
 	// room for. It is nil if that is unknown. CapacityReason explains it.
 	CapacityLeft   *int32

@@ -1,4 +1,5 @@
-// Package live computes live floors: floors from the CPU usage of the last minutes.
+// Package live computes live floors: floors from the load of the last minutes, which is the CPU
+// usage or a metric.
 //
 // Each minute, a nowcast says how likely each usage is when a pod that starts now is Ready. The live
 // floor is the number of pods with the lowest expected cost: the pods, plus the price of a minute
@@ -54,7 +55,10 @@ func ahead(leadTime time.Duration) int { return int((leadTime+time.Minute-1)/tim
 
 // need returns the number of pods with the lowest expected cost.
 func (c *Nowcast) need(l *schemas.Live) Need {
-	out, least := Need{Reading: c.Reading}, math.Inf(1)
+	out, least := Need{Reading: c.Reading, Metric: l.Metric}, math.Inf(1)
+	if c.Usage == 0 && l.Metric != "" {
+		return out // it may sleep
+	}
 	// Before a steep rise, the highest quantiles can be far above all that has ever come of it.
 	seen := float64(max(l.Rhythm.DayPeak, slices.Max(l.Rhythm.Highest[:])))
 	most := min(l.MaxReplicas, replicas.Ceil(max(seen, replicas.NeedFactor*c.Usage), l.PerPod))
@@ -73,6 +77,8 @@ type Need struct {
 	Replicas int32
 	// Risk is the probability that one pod fewer is too few.
 	Risk float64
+	// Metric is that of [schemas.Live].
+	Metric string
 }
 
 // Known reports whether there was a usable reading.
@@ -80,14 +86,20 @@ func (r Reading) Known() bool { return !r.At.IsZero() }
 
 // Floor returns the number with its explanation.
 func (n Need) Floor() schemas.LiveFloor {
+	name, resource := "the CPU usage", schemas.CPU
+	if n.Metric != "" {
+		name, resource = "the load", schemas.Custom
+	}
 	switch {
+	case !n.Known() && n.Metric != "":
+		return schemas.LiveFloor{Message: "there was no usable reading of the load in the last minutes"}
 	case !n.Known():
 		return schemas.LiveFloor{Message: "the metrics API has given no usable reading of the CPU usage in the last minutes"}
 	case n.Replicas == 0:
 		return schemas.LiveFloor{}
 	}
-	return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("the CPU usage was %s at %s UTC; the risk that it needs more than %s %s later is %.1f %%",
-		replicas.Quantity(schemas.CPU, n.Usage), n.At.UTC().Format("15:04"), replicas.Count(n.Replicas-1, "pod"), replicas.Count(int32(n.Ahead), "minute"), 100*n.Risk)}
+	return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("%s was %s at %s UTC; the risk that it needs more than %s %s later is %.1f %%",
+		name, replicas.Quantity(resource, n.Usage), n.At.UTC().Format("15:04"), replicas.Count(n.Replicas-1, "pod"), replicas.Count(int32(n.Ahead), "minute"), 100*n.Risk)}
 }
 
 // Follower follows the usage of one component. The zero value is ready for use.
@@ -108,7 +120,7 @@ func (f *Follower) Next(l *schemas.Live, c *Nowcast, now time.Time) Need {
 		f.needs = append(slices.DeleteFunc(f.needs, func(older Need) bool { return older.Replicas <= n.Replicas }), n)
 	}
 	if len(f.needs) == 0 {
-		return Need{}
+		return Need{Metric: l.Metric}
 	}
 	highest := f.needs[0]
 	highest.Replicas = min(highest.Replicas, l.MaxReplicas)
@@ -128,8 +140,8 @@ func (f *Follower) Follow(l *schemas.Live, leadTime time.Duration, readings []fl
 	return floor
 }
 
-// Allow returns what a decision needs for live floors, from the CPU usage up to the decision. Price is
-// in minutes of one pod, and perPod in cores. It returns nil if too little is known.
+// Allow returns what a decision needs for live floors, from the load up to the decision. Price is
+// in minutes of one pod, and perPod in the unit of the load. It returns nil if too little is known.
 func Allow(cpu *schemas.Series, price, perPod float64, maxReplicas int32) *schemas.Live {
 	if cpu == nil || !(perPod > 0) {
 		return nil
@@ -139,5 +151,5 @@ func Allow(cpu *schemas.Series, price, perPod float64, maxReplicas int32) *schem
 		return nil
 	}
 	needed := replicas.Ceil(replicas.NeedFactor*float64(rhythm.WeekPeak), perPod)
-	return &schemas.Live{Price: price, PerPod: perPod, MaxReplicas: min(maxReplicas, needed), Rhythm: rhythm}
+	return &schemas.Live{Metric: cpu.Metric, Price: price, PerPod: perPod, MaxReplicas: min(maxReplicas, needed), Rhythm: rhythm}
 }

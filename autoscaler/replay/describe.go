@@ -2,6 +2,8 @@ package replay
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -17,6 +19,8 @@ type Usage struct {
 	Start time.Time
 	// CPU is the demand, see [schemas.CPUReading]. Memory is the total of all pods.
 	CPU, Memory []float64
+	// Load is the metric of the component, and Backlog the length of its queue.
+	Load, Backlog []float64
 	// Pods counts all pods, and Ready those that are.
 	Pods, Ready []float64
 }
@@ -41,8 +45,11 @@ func SetupOf(p *schemas.Policy, requests schemas.Requests) *schemas.Setup {
 		MinReplicas: p.MinReplicas, MaxReplicas: p.MaxReplicas, Requests: requests, CPULimit: p.CPULimit * requests[schemas.CPU],
 		Utilization: map[schemas.Resource]float64{}, Others: requests[schemas.Custom] > 0,
 	}
+	if s.Others && p.Load == "" {
+		s.Triggers = &schemas.Triggers{Target: requests[schemas.Custom]}
+	}
 	for _, r := range schemas.PodResources() {
-		if requests[r] > 0 && (r == schemas.CPU || p.Names(r)) {
+		if requests[r] > 0 && (r == schemas.CPU && !s.Others || p.Names(r)) {
 			s.Utilization[r] = p.Utilization(r)
 		}
 	}
@@ -56,12 +63,15 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 	refuse := func(format string, args ...any) (*Workload, error) {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, format, args...)
 	}
-	switch {
-	case s.Others:
+	t := cmp.Or(s.Triggers, &schemas.Triggers{})
+	switch triggered := t.Target > 0 || t.Queue > 0; {
+	case t.Unknown != "":
+		return refuse("it also scales on %s", t.Unknown)
+	case s.Others && !triggered:
 		return refuse("it also scales on other metrics")
-	case s.MinReplicas < 1:
+	case s.MinReplicas < 1 && !triggered:
 		return refuse("it may scale to 0")
-	case len(s.Utilization) == 0:
+	case len(s.Utilization) == 0 && !triggered:
 		return refuse("its autoscaler scales on neither CPU nor memory")
 	}
 	w := &Workload{
@@ -71,6 +81,9 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 	}
 	if u.Ready == nil {
 		w.Serving.Values = u.Pods
+	}
+	if err := w.carry(t, &p, &u); err != nil {
+		return nil, schemas.WithCode(schemas.CodeInvalidConfig, err)
 	}
 	p.LimitCPU(s.CPULimit, s.Requests[schemas.CPU])
 	for _, r := range schemas.PodResources() {
@@ -84,7 +97,7 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 			return refuse("its pods have no %s request", r)
 		case scales && values == nil:
 			return refuse("its %s usage is not known", r)
-		case !(s.Requests[r] > 0), values == nil, r == schemas.Memory && !scales && !p.Names(r):
+		case !(s.Requests[r] > 0), values == nil, r != w.Load() && !scales && !p.Names(r):
 			continue
 		case scales && p.CreateHPA && !p.Names(r): // the recorded target is our own output
 			w.Utilization[r] = *share
@@ -108,6 +121,37 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 		return nil, err
 	}
 	return w, nil
+}
+
+// carry gives a workload its load other than CPU and memory, if it has one.
+func (w *Workload) carry(t *schemas.Triggers, p *schemas.Policy, u *Usage) error {
+	const r = schemas.Custom
+	serves := p.Serves(t.Target)
+	switch {
+	case t.Target == 0 && t.Queue == 0 && p.Load == "" && (serves == 0 || u.Load == nil):
+		return nil
+	case t.Target > 0 && p.Load != "":
+		return errors.New("it scales on a load of its own: leave out load, or set metricKind to queue")
+	case t.Target > 0 && t.Queue > 0 && p.LoadPerPod == "":
+		return errors.New("it scales on a load and on a queue: set loadPerPod if that load fills the queue, in items a second")
+	case u.Load == nil && t.Target == 0 && p.Load == "":
+		return errors.New("it scales on a queue: set load and loadPerPod")
+	case u.Load == nil:
+		return errors.New("its load is not known")
+	case serves == 0:
+		if suggested := u.SuggestPerPod(); suggested > 0 {
+			return fmt.Errorf("set loadPerPod: in minutes with a backlog, a pod has served %s", replicas.Quantity(r, suggested))
+		}
+		return errors.New("set loadPerPod: there are too few minutes with a backlog to suggest it")
+	}
+	w.Demand[r], w.Requests[r], w.Capacity[r] = Trace{u.Start, u.Load}, serves, schemas.Capacity{Share: 1, From: p.CapacityFor(r, serves).From}
+	if t.Target > 0 {
+		w.Utilization[r] = math.Round(1e12*t.Target/serves) / 1e12
+	}
+	if w.QueueTarget, w.MaxWait, w.Cooldown = t.Queue, time.Duration(p.MaxWait), time.Duration(t.Cooldown); t.Queue > 0 {
+		w.MaxWait = cmp.Or(w.MaxWait, schemas.DefaultMaxWait)
+	}
+	return nil
 }
 
 // ofWork returns what pods hold by themselves, and the memory that is spread over them. If the

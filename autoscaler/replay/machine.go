@@ -13,17 +13,18 @@ import (
 
 // Machine is a replay that goes on minute by minute.
 type Machine struct {
-	config  Config
-	spec    hpa.Spec
-	state   hpa.State
-	most    int32 // the operator's own maxReplicas
-	startUp time.Duration
-	start   time.Time
-	now     time.Duration // since a day before the start
-	signals []signal
-	only    *signal // of an autoscaler with one target
-	minute  Minute
-	totals  Totals
+	config   Config
+	spec     hpa.Spec
+	state    hpa.State
+	most     int32 // the operator's own maxReplicas
+	startUp  time.Duration
+	start    time.Time
+	now      time.Duration // since a day before the start
+	signals  []signal
+	only     *signal   // of an autoscaler with one target
+	triggers *triggers // nil if CPU and memory are the only loads
+	minute   Minute
+	totals   Totals
 
 	// pods are groups of pods that were created together, the oldest first. All pods start
 	// equally fast, so that the youngest are also the last to be Ready. Pods whose age no
@@ -78,7 +79,7 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 		spec: hpa.Spec{MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, Behavior: w.Behavior},
 	}
 	first := w.MinReplicas
-	for _, r := range schemas.PodResources() {
+	for _, r := range schemas.Resources() {
 		trace, request := w.Demand[r], w.Requests[r]
 		s := signal{resource: r, values: trace.Values, offset: int(start.Sub(trace.Start) / time.Minute), serves: w.Serves(r), limit: math.Inf(1), exact: thousandths(request)}
 		if r == schemas.CPU {
@@ -88,9 +89,19 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 		}
 		if u, ok := w.Utilization[r]; ok && request > 0 {
 			s.target = true
-			m.spec.Targets = append(m.spec.Targets, hpa.Target{CPU: r == schemas.CPU, Utilization: int32(math.Round(100 * u))})
+			if r != schemas.Custom {
+				m.spec.Targets = append(m.spec.Targets, hpa.Target{CPU: r == schemas.CPU, Utilization: int32(math.Round(100 * u))})
+			}
 			if v, each := s.first(), w.Within(r, u); !math.IsNaN(v) && each > 0 {
 				first = max(first, replicas.Ceil(v, each))
+			}
+		}
+		if r == schemas.Custom && request > 0 {
+			if m.triggers = newTriggers(w, &s); w.QueueTarget > 0 && s.first() > 0 {
+				first = max(first, replicas.Ceil(s.first(), s.serves))
+			}
+			if w.MaxWait > 0 {
+				s.serves = 0 // its queue is judged
 			}
 		}
 		if s.target || s.values != nil {
@@ -155,7 +166,7 @@ func (m *Machine) Bounds() (minReplicas, maxReplicas int32) {
 // SetBounds changes the bounds of the autoscaler, as a change of the object's spec does. It
 // takes effect at the next sync.
 func (m *Machine) SetBounds(minReplicas, maxReplicas int32) error {
-	if minReplicas < 1 || maxReplicas < minReplicas || maxReplicas > schemas.MaxReplicas {
+	if sleeps := m.triggers != nil && m.triggers.sleeps; minReplicas < 0 || minReplicas == 0 && !sleeps || maxReplicas < minReplicas || maxReplicas > schemas.MaxReplicas {
 		return schemas.Errorf(schemas.CodeInvalidConfig, "minReplicas and maxReplicas must be from 1 to %d and in order, but are %d and %d", schemas.MaxReplicas, minReplicas, maxReplicas)
 	}
 	m.spec.MinReplicas, m.spec.MaxReplicas = minReplicas, maxReplicas
@@ -188,10 +199,10 @@ func (m *Machine) next(late int32) *Minute {
 		}
 		// Outside of its bounds, an autoscaler needs no recommendation.
 		if m.now >= m.stale && m.replicas >= m.spec.MinReplicas {
-			m.recommend()
+			m.recommendAll()
 		}
 		next := m.now + period
-		if n := m.state.Limit(&m.config.HPA, m.now, &m.spec, m.replicas, m.recommended); n != m.replicas {
+		if n := m.desired(); n != m.replicas {
 			m.scale(n)
 			m.minute.Changes++
 		} else if quiet := min(m.due, m.stale, until); quiet > next { // nothing that the autoscaler sees changes until then
@@ -202,6 +213,9 @@ func (m *Machine) next(late int32) *Minute {
 			if m.state.Repeat(&m.config.HPA, &m.spec, m.recommended, last) {
 				next = last + period
 			}
+		}
+		if m.triggers != nil && m.triggers.actual != nil {
+			m.work(next)
 		}
 		podTime += time.Duration(m.replicas) * (next - m.now)
 		m.now = next
@@ -270,7 +284,7 @@ func (m *Machine) judge() {
 		usage := s.at(minute)
 		if s.resource == schemas.CPU {
 			out.CPU = usage
-		} else {
+		} else if s.resource == schemas.Memory {
 			out.Memory = usage
 		}
 		if s.serves == 0 || math.IsNaN(usage) {
@@ -306,7 +320,7 @@ func (m *Machine) recommend() {
 	target := 0
 	for i := range m.signals {
 		s := &m.signals[i]
-		if !s.target {
+		if !s.target || s.resource == schemas.Custom {
 			continue
 		}
 		demand := s.at(m.index(seen))
@@ -365,7 +379,7 @@ func (m *Machine) scale(n int32) {
 			m.ready -= removed
 		}
 		m.pods[last].Alike -= removed
-		if m.pods[last].Alike < 0 {
+		if m.pods[last].Alike < 0 && last > 0 { // the first group stays, also without a pod
 			m.pods, m.readyAt = m.pods[:last], m.readyAt[:last]
 		}
 		less -= removed

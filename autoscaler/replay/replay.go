@@ -7,7 +7,8 @@
 // The load of a workload is its total demand, one value a minute, whatever the number of
 // pods. It is spread evenly over the Ready pods. A minute counts as under-provisioned if
 // the demand is more than the capacity of the Ready pods. Such a minute has no effect on
-// the next one. [Describe] makes the input of a replay from what was measured.
+// the next one, unless the work may wait: then it forms a queue, and a minute counts if the oldest
+// work waits too long. [Describe] makes the input of a replay from what was measured.
 //
 // The simulation is simpler than a cluster. Pods always fit, and always become Ready
 // after the same time. A removed pod is gone at once. The youngest pods are removed
@@ -16,7 +17,9 @@ package replay
 
 import (
 	"cmp"
+	"maps"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
@@ -83,7 +86,7 @@ type Workload struct {
 	// Demand is the total load of each resource.
 	Demand map[schemas.Resource]Trace
 	// Requests is what one pod requests. A resource without a request is not
-	// looked at by the autoscaler.
+	// looked at by the autoscaler. Of a metric, a pod requests what it serves.
 	Requests schemas.Requests
 	// Utilization is the target of the autoscaler for each resource, as a share
 	// of the request: 0.7 is 70 %. A resource that is absent has no target.
@@ -107,6 +110,53 @@ type Workload struct {
 	Memory *schemas.PodMemory
 	// Serving is the number of pods that have really served the demand, where that is known.
 	Serving Trace
+
+	// QueueTarget is the length of the queue that the autoscaler wants for each pod, or 0. The
+	// demand for the metric is then the work that arrives in a second.
+	QueueTarget float64
+	// MaxWait is the time for which that work may wait. 0 means that it cannot.
+	MaxWait time.Duration
+	// Cooldown is the time without work after which the last pod goes, if MinReplicas is 0.
+	Cooldown time.Duration
+}
+
+// Load returns the resource whose target is tuned and that live floors follow: the metric, or else CPU.
+func (w *Workload) Load() schemas.Resource {
+	if w.Requests[schemas.Custom] > 0 {
+		return schemas.Custom
+	}
+	return schemas.CPU
+}
+
+// Target returns the target of the autoscaler for [Workload.Load], 0 if it has none.
+func (w *Workload) Target() float64 { return w.Utilization[w.Load()] }
+
+// SetTarget changes that target. Copies of the workload keep theirs.
+func (w *Workload) SetTarget(share float64) {
+	all := map[schemas.Resource]float64{}
+	maps.Copy(all, w.Utilization)
+	all[w.Load()], w.Utilization = share, all
+}
+
+// Known returns the share of the minutes of a period that are known of what drives the replay.
+func (w *Workload) Known(from, to time.Time) float64 {
+	var shares []float64
+	for _, r := range schemas.Resources() {
+		if w.Utilization[r] == 0 && (r != schemas.Custom || w.Load() != r) {
+			continue
+		}
+		trace, n := w.Demand[r], 0.
+		for at := from; at.Before(to); at = at.Add(time.Minute) {
+			if !math.IsNaN(trace.At(at)) {
+				n++
+			}
+		}
+		shares = append(shares, n/to.Sub(from).Minutes())
+	}
+	if shares == nil {
+		return 0
+	}
+	return slices.Min(shares)
 }
 
 // Within returns the demand that a pod takes within a share of its request. It is 0 if the pod
@@ -163,7 +213,11 @@ func (w *Workload) Validate() error {
 	invalid := func(format string, args ...any) error {
 		return schemas.Errorf(schemas.CodeInvalidConfig, format, args...)
 	}
-	if w.MinReplicas < 1 || w.MaxReplicas < w.MinReplicas || w.MaxReplicas > schemas.MaxReplicas {
+	if (w.QueueTarget != 0 || w.MaxWait != 0) && !(w.QueueTarget >= 0 && w.MaxWait > 0 && w.Load() == schemas.Custom) {
+		return invalid("a queue must have a load, a target from 0 on and a longest wait above 0s, but has %v and %s", w.QueueTarget, w.MaxWait)
+	}
+	wakes := w.QueueTarget > 0 || w.Within(schemas.Custom, w.Utilization[schemas.Custom]) > 0
+	if w.MinReplicas < 0 || w.MinReplicas == 0 && !wakes || w.MaxReplicas < max(1, w.MinReplicas) || w.MaxReplicas > schemas.MaxReplicas {
 		return invalid("minReplicas and maxReplicas must be from 1 to %d and in order, but are %d and %d", schemas.MaxReplicas, w.MinReplicas, w.MaxReplicas)
 	}
 	if w.Replicas < 0 || w.Replicas > schemas.MaxReplicas {

@@ -29,11 +29,11 @@ type part struct {
 
 // newCourse returns the parts of the time until a decision expires. There are none if its floor
 // does not change before the next decision: if no controller would do that, if the policy limits
-// the changes from one decision to the next, or if the component may sleep, because its first pod
-// must not be late.
+// the changes from one decision to the next, or if the component may sleep and no replay has
+// shown that its first pod is then in time.
 func newCourse(in *Input, d *schemas.Decision) course {
 	p := &d.Policy
-	if !in.Moves || p.Hold > 0 || p.MaxStep > 0 || p.MinReplicas == 0 || d.Formula == schemas.FormulaClassic {
+	if !in.Moves || p.Hold > 0 || p.MaxStep > 0 || p.MinReplicas == 0 && p.QuantileFrom != schemas.FromReplay || d.Formula == schemas.FormulaClassic {
 		return nil
 	}
 	next := d.From.Add(in.Interval)
@@ -52,7 +52,7 @@ func parts(from, to time.Time) course {
 
 // add adds the demands of a forecast, which covers the window of the decision. It returns the
 // highest ones before the next decision.
-func (c course) add(d *schemas.Decision, f *schemas.Forecast, request float64, next time.Time) []schemas.Demand {
+func (c course) add(d *schemas.Decision, f *schemas.Forecast, request, idle float64, next time.Time) []schemas.Demand {
 	var highest []schemas.Demand
 	for i := range c {
 		p := &c[i]
@@ -61,6 +61,7 @@ func (c course) add(d *schemas.Decision, f *schemas.Forecast, request float64, n
 			p.unknown = true
 			continue
 		}
+		rest(d, demands, idle)
 		for k, x := range demands {
 			p.replicas = max(p.replicas, x.Replicas)
 			switch {

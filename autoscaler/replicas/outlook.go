@@ -82,7 +82,7 @@ func (o *Outlook) add(f *schemas.Forecast) {
 			continue
 		}
 		if next := d.From.Add(o.interval); o.moving {
-			demands = parts(d.From, next).add(&d, &part, request, next)
+			demands = parts(d.From, next).add(&d, &part, request, 0, next)
 		}
 		for _, x := range demands {
 			if n := pods(&x); !(n <= o.pods[i]) {

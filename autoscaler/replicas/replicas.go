@@ -23,7 +23,8 @@
 // what more pods relieve: see [FitMemory].
 //
 // A metric that the component's autoscaler scales on is a resource, too: a pod requests the
-// autoscaler's target, and may use all of it. Where it is forecast, a resource takes part
+// autoscaler's target, and may use all of it. At a peak, it may use [schemas.Policy.Serves] if that
+// is stated or a replay has tried it. Where it is forecast, a resource takes part
 // only if the autoscaler scales on it as well or the policy has a target for it: the floor
 // then is what the autoscaler itself will ask for.
 //
@@ -88,6 +89,8 @@ type Input struct {
 	Moves bool
 	// Live allows live floors, if the decision has a floor that moves. It may be nil.
 	Live *schemas.Live
+	// Allowed is maxReplicas of the autoscaler, if that is above the bound of the floor.
+	Allowed int32
 	// Event says that the decision is about an event of a calendar.
 	Event bool
 	// Collapsed says that the usage has suddenly fallen far below all that was ever seen at
@@ -155,6 +158,9 @@ func Plan(in Input) schemas.Decision {
 			d.AdviceCommand = c.Command(d.Component, from)
 		}
 	}
+	if !classic {
+		d.Shortage = in.shortage()
+	}
 	outrank(&d, in.Event)
 	if d.Policy.Quantile == 0 && !classic {
 		if c := d.Policy.Choice; c != nil && c.Worse != "" {
@@ -164,8 +170,6 @@ func Plan(in Input) schemas.Decision {
 		Release(&d, schemas.NothingToGain, "the autoscaler alone has done as well on the last days")
 		return d
 	}
-	metric := !classic && in.Forecasts[schemas.Custom] != nil && in.Requests[schemas.Custom] > 0
-
 	if !classic && in.Memory != nil && in.Policy.Names(schemas.Memory) && in.Forecasts[schemas.Memory] != nil {
 		d.Memory = in.Memory
 		in.relieve()
@@ -177,10 +181,7 @@ func Plan(in Input) schemas.Decision {
 	for _, r := range schemas.Resources() {
 		request := in.Requests[r]
 		f := in.Forecasts[r]
-		if !(request > 0) || math.IsInf(request, 0) || r == schemas.Custom && !metric {
-			continue
-		}
-		if (metric || r == schemas.Memory && !classic) && !in.Policy.Names(r) {
+		if !(request > 0) || math.IsInf(request, 0) || !in.takesPart(r) {
 			continue
 		}
 		requested = true
@@ -199,17 +200,9 @@ func Plan(in Input) schemas.Decision {
 			continue
 		}
 		if len(course) > 0 {
-			demands = course.add(&d, f, request, d.From.Add(in.Interval))
+			demands = course.add(&d, f, request, in.Idle[r], d.From.Add(in.Interval))
 		}
-		if in.Policy.MinReplicas == 0 {
-			// A forecast that is mixed from many days is hardly ever exactly 0.
-			for i := range demands {
-				if demand := &demands[i]; demand.Replicas == 1 && demand.Usage < in.Idle[r] {
-					demand.Usage = 0
-					demand.Replicas = demandReplicas(d.Formula, demand)
-				}
-			}
-		}
+		rest(&d, demands, in.Idle[r])
 		d.Demands = append(d.Demands, demands...)
 		for _, demand := range demands {
 			if highest, known := in.Highest[r]; known && !(demand.Usage <= RangeFactor*highest) {
@@ -314,7 +307,7 @@ func Conclude(d *schemas.Decision) {
 	}
 	bucket := fmt.Sprintf("at %s (its %s, %.3g %% quantile%s)", stamp(top.Bucket), top.Statistic, 100*top.Level, part)
 	if top.Resource == schemas.Custom {
-		d.Message += fmt.Sprintf("%s is forecast to reach %s, a pod takes %s: %s %s", Name(&top), usage, request, Count(top.Replicas, "replica"), bucket)
+		d.Message += fmt.Sprintf("%s is forecast to reach %s, a pod takes %s: %s %s", Name(&top), usage, Quantity(top.Resource, top.Request*top.Utilization), Count(top.Replicas, "replica"), bucket)
 	} else {
 		d.Message += fmt.Sprintf("%s is forecast to reach %s %s: %s at %.0f %%%s of a request of %s",
 			top.Resource, usage, bucket, Count(top.Replicas, "replica"), 100*top.Utilization, Origin(top.UtilizationFrom), request)
@@ -568,8 +561,9 @@ func demand(d *schemas.Decision, f *schemas.Forecast, s schemas.Statistic, level
 	switch {
 	case d.Formula == schemas.FormulaClassic:
 		out.Utilization, out.UtilizationFrom = classicUtilization, schemas.FromFormula
-	case s == schemas.Peak && f.Resource != schemas.Custom:
-		c := d.Policy.Capacity(f.Resource)
+	case f.Resource == schemas.Custom && d.Policy.LoadPerPod == "" && d.Policy.QuantileFrom != schemas.FromReplay:
+	case s == schemas.Peak:
+		c := d.Policy.CapacityFor(f.Resource, request)
 		out.Utilization, out.UtilizationFrom = c.Share, c.From
 	}
 	if f.Resource == schemas.Memory && d.Memory != nil {

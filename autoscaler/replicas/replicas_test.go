@@ -331,6 +331,7 @@ func TestPlanKeepsTheWholeRecord(t *testing.T) {
 			{Resource: schemas.Memory, Statistic: schemas.Peak, Level: 0.8, Usage: 3 * gib, Bucket: now.Add(15 * time.Minute), Request: gib, Utilization: 1, UtilizationFrom: "default", Replicas: 3},
 		},
 		Clamps:           []schemas.Clamp{{Name: "MaxStep", Before: 5, After: 4, Message: "the floor may rise by 1 at once"}},
+		Shortage:         &schemas.Shortage{Replicas: 18, Allowed: 10, From: now.Add(30 * time.Minute)},
 		PreviousReplicas: &three, PreviousSince: &since,
 		MinReplicas: 4, MaxReplicas: 10,
 		Reason:  schemas.FloorRaised,

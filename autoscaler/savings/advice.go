@@ -17,7 +17,7 @@ import (
 type Advice struct {
 	// Floors says that floors are worth their price.
 	Floors bool
-	// Target is another target CPU utilization for the autoscaler, and MinReplicas another
+	// Target is another [replay.Workload.Target] for the autoscaler, and MinReplicas another
 	// minReplicas. 0 means that the present one is right.
 	Target      float64
 	MinReplicas int32
@@ -51,12 +51,14 @@ func advise(w *Workload, next *schemas.Choice, least int32, price tuning.Price, 
 		}
 		a.MinReplicas, a.Stabilization = least, time.Duration(next.Best.StabilizationSeconds)*time.Second
 	}
-	if a.Apply = a.Floors && w.Live && (a.Target > 0 || a.Stabilization > 0); a.Apply {
+	if a.Apply = a.Floors && w.Borrows() && (a.Target > 0 || a.Stabilization > 0); a.Apply {
 		parts = append(parts, "switch on with tuning: apply")
 	} else if a.Floors {
 		parts = append(parts, "switch on")
 	}
-	if a.Target > 0 {
+	if a.Target > 0 && w.Load() == schemas.Custom {
+		parts = append(parts, "target "+replicas.Quantity(schemas.Custom, w.Within(schemas.Custom, a.Target)))
+	} else if a.Target > 0 {
 		parts = append(parts, fmt.Sprintf("target %.0f %%", 100*a.Target))
 	}
 	if a.Stabilization > 0 {
@@ -118,7 +120,7 @@ const (
 // lower number. If that of the newest choice does, too, spare changes the choice, and returns
 // the number. It otherwise returns 0.
 func spare(w *Workload, own *tuning.Review, from time.Time, price tuning.Price, days []walk, next *schemas.Choice) (int32, error) {
-	if next == nil || w.MemoryBlocks() {
+	if next == nil || w.MemoryBlocks() || w.QueueTarget > 0 { // an empty queue keeps no other pods, should the floors end
 		return 0, nil
 	}
 	low := nightly(w, from)
@@ -184,6 +186,9 @@ func nightly(w *Workload, before time.Time) int32 {
 // minute.
 func wanted(w *replay.Workload, at time.Time) (int32, bool) {
 	most, known := int32(0), false
+	if need := w.Need(at); w.QueueTarget > 0 && !math.IsNaN(need) {
+		most, known = replicas.Ceil(need, 1), true
+	}
 	for r, u := range w.Utilization {
 		trace := w.Demand[r]
 		if v := trace.At(at); !math.IsNaN(v) && w.Within(r, u) > 0 {

@@ -2,15 +2,13 @@ package savings
 
 import (
 	"math"
-
-	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // MeasuredEvery returns the number of minutes between two true measurements of the demand. It is
 // above 1 if the minutes between them repeat a value, or lie on a straight line. Such minutes tell
 // what the next ones bring, and real ones do not. So the workload is replayed without live floors.
 func (w *Workload) MeasuredEvery() int {
-	steps := changes(w.Demand[schemas.CPU].Values)
+	steps := changes(w.Demand[w.Load()].Values)
 	digit := math.Inf(1) // the last one, to which the values are rounded
 	for _, v := range steps {
 		if v = math.Abs(v); v > 1e-9 {

@@ -50,7 +50,7 @@ func (s *Saving) draw(w *Workload, review *tuning.Review, days []walk) error {
 		})
 		return out, err
 	}
-	today, err := record(review, &schemas.Outcome{Target: w.Utilization[schemas.CPU]}, &need)
+	today, err := record(review, &schemas.Outcome{Target: w.Target()}, &need)
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package savings
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -13,7 +12,9 @@ import (
 
 // The settings that a plain autoscaler is tuned with. Its own ones take part, too.
 var (
-	rivalTargets        = []float64{.4, .5, .6, .7, .8}
+	rivalTargets = []float64{.4, .5, .6, .7, .8}
+	// rivalQueues are the lengths of the queue for each pod, in seconds of its work.
+	rivalQueues         = []float64{5, 20, 60, 180}
 	rivalStabilizations = []time.Duration{5 * time.Minute, 15 * time.Minute, 30 * time.Minute}
 )
 
@@ -43,15 +44,21 @@ func Tuned(w *Workload, from, to time.Time, prices ...tuning.Price) ([]replay.To
 // tried after a setting whose pods alone cost too much.
 func settled(w *Workload, own []replay.Totals, from, to time.Time, prices ...tuning.Price) ([][]replay.Totals, error) {
 	all := [][]replay.Totals{own}
-	if w.Utilization[schemas.CPU] == 0 {
+	if w.Target() == 0 && w.QueueTarget == 0 {
 		return all, nil
 	}
-	windows := rivalStabilizations
-	for _, target := range slices.Backward(rivalTargets) {
+	targets, windows := rivalTargets, rivalStabilizations
+	if w.Target() == 0 {
+		targets = rivalQueues
+	}
+	for _, target := range slices.Backward(targets) {
 		for i, window := range windows {
 			tuned := *w
-			tuned.Utilization = maps.Clone(w.Utilization)
-			tuned.Utilization[schemas.CPU] = target
+			if w.Target() > 0 {
+				tuned.SetTarget(target)
+			} else {
+				tuned.QueueTarget = target * w.Serves(schemas.Custom)
+			}
 			tuned.StabilizeDown(window)
 			days, err := daily(&tuned, from, to)
 			if err != nil {

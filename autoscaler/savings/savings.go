@@ -32,10 +32,13 @@ type Workload struct {
 	replay.Workload
 	// Replicas is the number of pods that there really were, if it is known.
 	Replicas replay.Trace
-	// Live means that it may have live floors. A ScaledObject has none, and keeps its own
+	// Live means that it may have live floors. A ScaledObject on CPU has none, and keeps its own
 	// stabilization window.
 	Live bool
 }
+
+// Borrows reports whether self-scaling can set the target and the window, and give them back.
+func (w *Workload) Borrows() bool { return w.Live && w.Load() == schemas.CPU }
 
 // Saving is what some days of a workload come to.
 type Saving struct {
@@ -133,7 +136,7 @@ type walk struct {
 // installation.
 func pastOf(w *Workload, to time.Time) *tuning.Past {
 	past := &tuning.Past{
-		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live && w.MeasuredEvery() == 1, KeepsWindow: !w.Live,
+		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live && w.MeasuredEvery() == 1, KeepsWindow: !w.Borrows(),
 		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(),
 	}
 	for r, trace := range w.Demand {
@@ -152,23 +155,15 @@ func buckets(r schemas.Resource, t *replay.Trace, end time.Time) *schemas.Series
 	}
 	s := schemas.SeriesOfMinutes(t.Start, readings)
 	s.Component, s.Resource = schemas.ComponentID{Service: "workload", Component: "workload"}, r
+	if r == schemas.Custom {
+		s.Metric = "load"
+	}
 	return s
 }
 
 // covered reports whether nearly all of a day is known.
 func covered(w *replay.Workload, start time.Time) bool {
-	for r := range w.Utilization {
-		trace, n := w.Demand[r], 0
-		for m := range minutesADay {
-			if !math.IsNaN(trace.At(start.Add(time.Duration(m) * time.Minute))) {
-				n++
-			}
-		}
-		if float64(n) < known*minutesADay {
-			return false
-		}
-	}
-	return len(w.Utilization) > 0
+	return w.Known(start, start.Add(day)) >= known
 }
 
 // settings returns how a day was replayed, without and with the advice.
@@ -176,7 +171,7 @@ func settings(w *Workload, d *tuning.Day) (floor, best *schemas.Outcome) {
 	if d.Choice != nil {
 		return &d.Choice.Floor, &d.Choice.Best
 	}
-	usual := &schemas.Outcome{Quantile: schemas.DefaultPolicy().Quantile, Target: w.Utilization[schemas.CPU]}
+	usual := &schemas.Outcome{Quantile: schemas.DefaultPolicy().Quantile, Target: w.Target()}
 	return usual, usual
 }
 
@@ -199,7 +194,7 @@ func (s *Saving) compare(w *Workload, review *tuning.Review, days []walk) error 
 	for _, d := range days {
 		judged[d.Start] = true
 	}
-	return review.Minutes(&schemas.Outcome{Target: w.Utilization[schemas.CPU]}, func(m *replay.Minute) {
+	return review.Minutes(&schemas.Outcome{Target: w.Target()}, func(m *replay.Minute) {
 		really := w.Replicas.At(m.Start)
 		if math.IsNaN(really) || !judged[m.Start.Truncate(day)] {
 			return

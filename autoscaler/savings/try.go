@@ -2,7 +2,6 @@ package savings
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -111,7 +110,7 @@ func (way *Way) walk(w *Workload, review *tuning.Review, counted map[time.Time]b
 		})
 	}
 	if way.Quantile > 0 {
-		err = add(&schemas.Outcome{Quantile: way.Quantile, Target: w.Utilization[schemas.CPU]}, time.Time{})
+		err = add(&schemas.Outcome{Quantile: way.Quantile, Target: w.Target()}, time.Time{})
 		return sum, err
 	}
 	days, err := review.Walk(way.Price)
@@ -119,7 +118,7 @@ func (way *Way) walk(w *Workload, review *tuning.Review, counted map[time.Time]b
 		d := &days[i]
 		chosen, best := settings(w, d)
 		totals := d.Floor
-		if policy.Tuning == schemas.TuningApply && w.Live {
+		if policy.Tuning == schemas.TuningApply && w.Borrows() {
 			chosen, totals = best, d.Best
 		}
 		if len(policy.Announced) > 0 {
@@ -145,14 +144,13 @@ func (way *Way) apply(w *Workload) *Workload {
 	if way.Policy != nil && way.Policy.StatesCapacity() {
 		p := *way.Policy
 		p.LimitCPU(w.CPULimit, w.Requests[schemas.CPU])
-		out.Capacity = map[schemas.Resource]schemas.Capacity{schemas.CPU: p.Capacity(schemas.CPU), schemas.Memory: p.Capacity(schemas.Memory)}
+		out.Capacity = map[schemas.Resource]schemas.Capacity{schemas.Custom: w.Capacity[schemas.Custom], schemas.CPU: p.Capacity(schemas.CPU), schemas.Memory: p.Capacity(schemas.Memory)}
 	}
 	if way.LeadTime > 0 {
 		out.StartUp = way.LeadTime
 	}
-	if way.Target > 0 {
-		out.Utilization = maps.Clone(w.Utilization)
-		out.Utilization[schemas.CPU] = way.Target
+	if way.Target > 0 && (w.Target() > 0 || w.Load() == schemas.CPU) {
+		out.SetTarget(way.Target)
 	}
 	if way.Stabilization > 0 {
 		behavior := hpa.DefaultBehavior(hpa.DefaultConfig())
@@ -194,9 +192,9 @@ func (way *Way) floors(w *Workload, start, end time.Time) []int32 {
 		}
 		for i := range out {
 			for m := range ahead {
-				trace := w.Demand[schemas.CPU]
-				if v := trace.At(start.Add(time.Duration(i+m) * time.Minute)); !math.IsNaN(v) && w.Requests[schemas.CPU] > 0 {
-					out[i] = max(out[i], replicas.Ceil(v, w.Serves(schemas.CPU)))
+				trace := w.Demand[w.Load()]
+				if v := trace.At(start.Add(time.Duration(i+m) * time.Minute)); !math.IsNaN(v) && w.Requests[w.Load()] > 0 {
+					out[i] = max(out[i], replicas.Ceil(v, w.Serves(w.Load())))
 				}
 			}
 		}

@@ -196,7 +196,7 @@ func (c *Cluster) Bounds(id schemas.ComponentID) (minReplicas, maxReplicas int32
 // object's spec would. They take effect at the next sync.
 func (c *Cluster) SetBounds(id schemas.ComponentID, minReplicas, maxReplicas int32) error {
 	return c.change(id, func(w *workload) error {
-		if minReplicas < 1 || maxReplicas < minReplicas || maxReplicas > schemas.MaxReplicas {
+		if minReplicas < min(1, w.MinReplicas) || maxReplicas < minReplicas || maxReplicas > schemas.MaxReplicas {
 			return schemas.Errorf(schemas.CodeInvalidConfig, "minReplicas and maxReplicas must be from 1 to %d and in order, but are %d and %d", schemas.MaxReplicas, minReplicas, maxReplicas)
 		}
 		w.spec.MinReplicas, w.spec.MaxReplicas = minReplicas, maxReplicas

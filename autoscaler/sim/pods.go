@@ -26,10 +26,12 @@ type Pods struct {
 	// NodeShare is the share of the scale-ups whose pods wait for a node, for NodeWait.
 	NodeShare float64
 	NodeWait  time.Duration
+	// QueueLag is the age of the length of their queue when the autoscaler sees it. It is set once.
+	QueueLag time.Duration
 }
 
 func (p *Pods) validate() error {
-	least := min(p.Memory.Own, p.Memory.PerCore, p.Idle, p.Starting, p.WarmUp, p.Capacity, p.Ceiling, p.NodeShare, p.NodeWait.Seconds(), p.WarmUpFor.Seconds())
+	least := min(p.Memory.Own, p.Memory.PerCore, p.Idle, p.Starting, p.WarmUp, p.Capacity, p.Ceiling, p.NodeShare, p.NodeWait.Seconds(), p.QueueLag.Seconds(), p.WarmUpFor.Seconds())
 	if !(least >= 0) || p.Idle >= cmp.Or(p.Capacity, 1) {
 		return schemas.Errorf(schemas.CodeInvalidConfig, "pods must have no negative value, and idle below their capacity, but are %+v", *p)
 	}
@@ -51,7 +53,7 @@ func (w *Workload) most() float64 {
 // load returns the true demand for a resource, NaN where it is not known.
 func (w *Workload) load(r schemas.Resource, at time.Time) float64 {
 	trace, recorded := w.Demand[r]
-	if r == schemas.CPU || w.Pods.Memory == (schemas.PodMemory{}) {
+	if r != schemas.Memory || w.Pods.Memory == (schemas.PodMemory{}) {
 		return trace.At(at)
 	}
 	work := w.Pods.Memory.PerCore * w.load(schemas.CPU, at)
@@ -78,6 +80,9 @@ func (w *Workload) uses(r schemas.Resource, b *batch, at time.Duration, part flo
 // serves returns the load that a Ready pod really takes. It is not above 0 if more pods are no remedy.
 func (w *Workload) serves(r schemas.Resource) float64 {
 	request := w.Requests[r]
+	if r == schemas.Custom {
+		return cmp.Or(w.Pods.Capacity, 1) * request
+	}
 	if r == schemas.Memory {
 		return request - w.Pods.Memory.Own
 	}

@@ -14,14 +14,14 @@ const kept = schemas.DefaultHistoryDays * 24 * 60
 // reading is what can be measured of a workload at the beginning of a minute. After is the number of
 // pods at its end. An unknown number is -1.
 type reading struct {
-	cpu, memory               float64
+	cpu, memory, backlog      float64
 	pods, ready, floor, after int32
 	setup                     *schemas.Setup
 }
 
 // read takes the reading of the minute that begins.
 func (w *workload) read() reading {
-	x, cpu := reading{pods: w.replicas, ready: w.ready(), floor: w.spec.MinReplicas}, schemas.CPUReading{Limit: w.CPULimit}
+	x, cpu := reading{backlog: w.queue.length, pods: w.replicas, ready: w.ready(), floor: w.spec.MinReplicas}, schemas.CPUReading{Limit: w.CPULimit}
 	part := func(r schemas.Resource) float64 { return w.load(r, w.time(w.now)) / float64(max(1, x.ready)) }
 	cores, bytes, slow := part(schemas.CPU), part(schemas.Memory), int32(0)
 	for i := range w.batches {
@@ -50,6 +50,9 @@ func (w *workload) read() reading {
 	}
 	// The metrics API has whole nanocores and bytes.
 	x.cpu, x.memory, x.setup = math.Round(1e9*cpu.Demand())/1e9, math.Round(x.memory), w.setup
+	if w.setup.Triggers != nil && w.Demand[schemas.CPU].Values == nil {
+		x.cpu, x.memory = math.NaN(), math.NaN()
+	}
 	return x
 }
 
@@ -60,7 +63,7 @@ func (w *workload) at(t time.Time) reading {
 		return w.measured[i]
 	}
 	cpu, memory := w.Demand[schemas.CPU], w.Demand[schemas.Memory]
-	return reading{cpu: cpu.At(t), memory: memory.At(t), pods: -1, ready: -1, floor: -1}
+	return reading{cpu: cpu.At(t), memory: memory.At(t), backlog: math.NaN(), pods: -1, ready: -1, floor: -1}
 }
 
 // Measured returns what could be measured of a component in the last minutes, and its setup. That
@@ -82,6 +85,9 @@ func (c *Cluster) Measured(id schemas.ComponentID, minutes int) (replay.Usage, *
 			x = w.at(u.Start.Add(time.Duration(i) * time.Minute))
 		}
 		u.CPU[i], u.Memory[i], pods[i], ready[i] = x.cpu, x.memory, x.pods, x.ready
+		if w.setup.Triggers != nil {
+			u.Load, u.Backlog = append(u.Load, w.load(schemas.Custom, u.Start.Add(time.Duration(i)*time.Minute))), append(u.Backlog, x.backlog)
+		}
 	}
 	u.Pods, u.Ready = replay.Counts(pods), replay.Counts(ready)
 	return u, w.setup

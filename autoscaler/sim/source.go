@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -36,7 +37,7 @@ func (c *Cluster) Samples(ctx context.Context, from, to time.Time, step time.Dur
 				return schemas.WithCode(schemas.CodeUnavailable, err)
 			}
 			s := w.sample(t, step)
-			if s.CPU == nil && s.Memory == nil && s.Replicas == nil {
+			if s.Readings() == 0 && s.Replicas == nil {
 				continue
 			}
 			if err := add(s); err != nil {
@@ -66,6 +67,11 @@ func (w *workload) sample(t time.Time, step time.Duration) *schemas.Sample {
 	s := &schemas.Sample{Component: w.Component, Start: t, Minutes: map[schemas.Resource]schemas.Readings{}}
 	s.CPU = w.usage(s, schemas.CPU, step)
 	s.Memory = w.usage(s, schemas.Memory, step)
+	if t := w.setup.Triggers; t != nil {
+		var p schemas.Policy
+		w.State(&p)
+		s.Custom = &schemas.Metric{Name: cmp.Or(p.LoadName(), "requests"), Target: cmp.Or(t.Target, p.Serves(0)), Usage: w.usage(s, schemas.Custom, step)}
+	}
 	if last := w.at(t.Add(step - time.Minute)); last.setup != nil {
 		s.Replicas = &last.after
 		s.Scaling = w.scaling(t, step)
@@ -88,8 +94,11 @@ func (w *workload) usage(s *schemas.Sample, r schemas.Resource, step time.Durati
 	for m := t; m.Before(t.Add(step)); m = m.Add(time.Minute) {
 		x := w.at(m)
 		v := x.cpu
-		if r == schemas.Memory {
+		switch r {
+		case schemas.Memory:
 			v = x.memory
+		case schemas.Custom:
+			v, s.Backlog = w.load(r, m), append(s.Backlog, x.backlog)
 		}
 		if math.IsNaN(v) {
 			continue

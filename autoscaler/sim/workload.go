@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -30,6 +31,10 @@ type workload struct {
 	pods     []hpa.Pod
 	readings [][]hpa.Reading
 
+	queue, bestQueue queue         // with its pods, and with maxReplicas
+	lengths          []float64     // of the queue at the last syncs, from the one that the autoscaler sees
+	active           time.Duration // the last time with work
+
 	totals   replay.Totals
 	minutes  []Minute  // not yet told to the observers
 	measured []reading // of the last minutes
@@ -52,6 +57,14 @@ func newWorkload(config *Config, described *Workload) (*workload, error) {
 	w.setup = &schemas.Setup{
 		MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, Requests: w.Requests, CPULimit: w.CPULimit, Utilization: w.Utilization,
 		Behavior: replay.SpellBehavior(w.Behavior), StartUp: schemas.Duration(w.StartUp),
+	}
+	if w.Load() == schemas.Custom {
+		w.lengths = make([]float64, 1+w.Pods.QueueLag/config.HPA.SyncPeriod)
+		s := w.setup
+		s.Requests, s.Utilization = maps.Clone(s.Requests), maps.Clone(s.Utilization)
+		delete(s.Requests, schemas.Custom)
+		delete(s.Utilization, schemas.Custom)
+		s.Triggers = &schemas.Triggers{Target: w.Within(schemas.Custom, w.Target()), Queue: w.QueueTarget, Cooldown: schemas.Duration(w.Cooldown)}
 	}
 	w.tune(0, 0)
 	return w, nil
@@ -96,6 +109,11 @@ func (w *workload) run(to time.Time, observed bool) {
 				minute.Starts += int(max(0, n-w.replicas))
 				w.scale(n)
 			}
+			if w.MaxWait > 0 {
+				late, hopeless := w.work()
+				minute.Unservable = minute.Unservable || hopeless
+				minute.UnderProvisioned = (minute.UnderProvisioned || late) && !minute.Unservable
+			}
 			podTime += time.Duration(w.replicas) * period
 		}
 		minute.Replicas, read.after = podTime.Minutes(), w.replicas
@@ -111,8 +129,8 @@ func (w *workload) run(to time.Time, observed bool) {
 func (w *workload) judge() replay.Minute {
 	at := w.time(w.now)
 	m := replay.Minute{Start: at, CPU: w.load(schemas.CPU, at), Memory: w.load(schemas.Memory, at), Ready: w.ready(), MinReplicas: w.spec.MinReplicas}
-	for _, r := range schemas.PodResources() {
-		if need := w.load(r, at) / w.serves(r); w.serves(r) > 0 && !math.IsNaN(need) {
+	for _, r := range schemas.Resources() {
+		if need := w.load(r, at) / w.serves(r); w.serves(r) > 0 && !math.IsNaN(need) && (r != schemas.Custom || w.MaxWait == 0) {
 			m.Unservable = m.Unservable || need > float64(w.MaxReplicas)
 			m.Hot = m.Hot || w.Utilization[r] > 0 && need > .9*float64(m.Ready)
 			m.Deficit = max(m.Deficit, need-float64(m.Ready))
@@ -150,6 +168,9 @@ func (w *workload) sync() int32 {
 			}
 			w.readings[i] = append(w.readings[i], x)
 		}
+	}
+	if w.setup.Triggers != nil {
+		return w.triggered()
 	}
 	n, _ := w.state.Sync(&w.config.HPA, w.now, &w.spec, w.replicas, w.pods, w.readings) // without metrics, the number stays
 	return n

@@ -1,6 +1,7 @@
 package tuning
 
 import (
+	"cmp"
 	"math"
 	"strings"
 	"time"
@@ -11,29 +12,34 @@ import (
 )
 
 // mayFollow reports whether a component with a policy and these requests may have live floors. They
-// need a HorizontalPodAutoscaler that scales on CPU usage and on no custom metric, and a policy that
-// does not slow floors down.
+// need a metric, or a HorizontalPodAutoscaler that scales on CPU usage, and a policy that does not
+// slow floors down.
 func mayFollow(p *schemas.Policy, requests schemas.Requests) bool {
 	hpa := strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/") || p.CPUUtilizationFrom == "" && p.CreateHPA
-	return hpa && p.Mode != schemas.Off && p.Hold == 0 && p.MaxStep == 0 && p.LeadTime <= live.MaxLeadTime && requests[schemas.Custom] == 0
+	return (hpa || requests[schemas.Custom] > 0) && p.Mode != schemas.Off && p.Hold == 0 && p.MaxStep == 0 && p.LeadTime <= live.MaxLeadTime
 }
 
 // Prepare applies a choice to a candidate: see [Apply]. If the choice counts on live floors, it allows
 // them. If there can be none, for example because the controller may be dead, the candidate gets the
 // fallback of the choice and the user's own target. It keeps that target after a plateau, too. A
-// choice does not count for an autoscaler with a custom metric, which no replay knows.
+// choice does not count if it was made for another load or capacity.
 func Prepare(k *framework.Candidate, c *schemas.Choice) {
-	if c == nil || k.Requests[schemas.Custom] > 0 {
+	load, metric := schemas.CPU, ""
+	if k.Requests[schemas.Custom] > 0 {
+		load, metric = schemas.Custom, cmp.Or(k.Series[schemas.Custom], &schemas.Series{Resource: schemas.Custom}).Name()
+	}
+	serves := k.Requests[load] * k.Policy.CapacityFor(load, k.Requests[load]).Share
+	if c == nil || c.Metric != metric || metric != "" && math.Abs(c.PerPod/serves-1) > margin {
 		return
 	}
-	if k.Plateau != nil || c.Best.Target != c.Floor.Target && !reachable(k, c) {
+	if k.Plateau != nil || metric == "" && c.Best.Target != c.Floor.Target && !reachable(k, c) {
 		own := *c
 		own.Best, c = c.Floor, &own
 	}
 	p := k.Policy
 	if price := Price(Apply(&p, c).LivePrice); price > 0 {
-		if cpu := k.Series[schemas.CPU]; k.Moves && mayFollow(&p, k.Requests) && cpu != nil && k.Now.Sub(cpu.End()) < 2*schemas.DefaultStep {
-			k.Live = live.Allow(cpu, price.inPods(&c.Alone), k.Requests[schemas.CPU]*p.Capacity(schemas.CPU).Share, p.MaxReplicas)
+		if usage := k.Series[load]; k.Moves && mayFollow(&p, k.Requests) && usage != nil && k.Now.Sub(usage.End()) < 2*schemas.DefaultStep {
+			k.Live = live.Allow(usage, price.inPods(&c.Alone), serves, p.MaxReplicas)
 		}
 		if k.Live == nil {
 			p = k.Policy
@@ -75,7 +81,7 @@ func liveLadder(price Price) []setting {
 // follows reports whether the component may have live floors.
 func (p *Past) follows() bool {
 	w := &p.Workload
-	return p.Live && p.Series[schemas.CPU] != nil && w.Utilization[schemas.CPU] > 0 && p.lead() <= live.MaxLeadTime
+	return p.Live && p.Series[w.Load()] != nil && (w.Target() > 0 || w.Load() == schemas.Custom) && p.lead() <= live.MaxLeadTime
 }
 
 // inPods returns a price in minutes of one pod. Alone is the week under the autoscaler alone.
@@ -99,8 +105,8 @@ func (r *Review) seen(minute int) time.Time {
 // look returns the sight of each minute.
 func (r *Review) look() []sight {
 	p, w := r.past, &r.past.Workload
-	series, trace := p.Series[schemas.CPU], w.Demand[schemas.CPU]
-	if p.Measured != nil {
+	series, trace := p.Series[w.Load()], w.Demand[w.Load()]
+	if p.Measured != nil && w.Load() == schemas.CPU {
 		trace = *p.Measured
 	}
 	out := make([]sight, r.days*minutesADay)
@@ -110,7 +116,7 @@ func (r *Review) look() []sight {
 		seen := r.seen(m)
 		if since := seen.Sub(series.Start); since%renew == 0 {
 			past := series.Slice(0, int(since/series.Step))
-			allowed = live.Allow(&past, 0, p.perPod(schemas.CPU, p.capacity(schemas.CPU)), w.MaxReplicas)
+			allowed = live.Allow(&past, 0, p.perPod(w.Load(), p.capacity(w.Load())), w.MaxReplicas)
 		}
 		if n := int(seen.Sub(trace.Start)/time.Minute) + 1; allowed != nil && 0 < n && n <= len(trace.Values) {
 			out[m] = sight{allowed, live.Look(&allowed.Rhythm, p.lead(), trace.Values[:n], seen)}

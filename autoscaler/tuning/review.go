@@ -2,8 +2,6 @@ package tuning
 
 import (
 	"cmp"
-	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -95,8 +93,7 @@ func (r *Review) under(s setting, floors []int32, each func(*replay.Minute)) err
 	}
 	w := r.past.Workload
 	if s.target > 0 {
-		w.Utilization = maps.Clone(w.Utilization)
-		w.Utilization[schemas.CPU] = s.target
+		w.SetTarget(s.target)
 	}
 	if s.stabilization > 0 {
 		w.StabilizeDown(s.stabilization)
@@ -162,8 +159,11 @@ func (r *Review) multiples(level, times float64) []int32 {
 	forecasts := r.made.forecasts
 	p := r.past
 	newest := map[schemas.Resource]*schemas.Forecast{}
-	perPod := map[schemas.Resource]float64{}
+	perPod, idle := map[schemas.Resource]float64{}, map[schemas.Resource]float64{}
 	for resource, s := range p.Series {
+		if p.Workload.MinReplicas == 0 {
+			idle[resource] = replicas.Idle(s)
+		}
 		perPod[resource] = p.perPod(resource, p.capacity(resource))
 		if _, ok := network.Peaks(s); !ok {
 			perPod[resource] = p.perPod(resource, cmp.Or(p.Workload.Utilization[resource], p.capacity(resource)))
@@ -179,7 +179,9 @@ func (r *Review) multiples(level, times float64) []int32 {
 			floor = 0
 			for resource, f := range newest {
 				if peak, _, _, ok := f.PeakWithin(level, now, now.Add(replicas.Covered(p.lead()))); ok && perPod[resource] > 0 {
-					floor = max(floor, replicas.Ceil(times*peak, perPod[resource]))
+					if n := replicas.Ceil(times*peak, perPod[resource]); !replicas.Asleep(n, peak, idle[resource]) {
+						floor = max(floor, n)
+					}
 				}
 			}
 		}
@@ -221,7 +223,7 @@ func (r *Review) forecast() []*schemas.Forecast {
 			}
 			f.Resource, f.Peaks = resource, f.Values
 			out = append(out, f)
-			if memory != nil && !p.Workload.MemoryBlocks() {
+			if memory != nil && resource == schemas.CPU && !p.Workload.MemoryBlocks() {
 				if work := replicas.MemoryOfWork(memory, f, p.Workload.Requests[schemas.Memory]); work != nil {
 					out = append(out, work)
 				}
@@ -250,16 +252,5 @@ func forecast(course *hedge.Course, past *schemas.Series, period int, record []s
 
 // covers reports whether nearly all minutes of the days before an end are known.
 func (p *Past) covers(end time.Time) bool {
-	for r := range p.Workload.Utilization {
-		trace, n := p.Workload.Demand[r], 0
-		for at := end.Add(-Days * day); at.Before(end); at = at.Add(time.Minute) {
-			if !math.IsNaN(trace.At(at)) {
-				n++
-			}
-		}
-		if float64(n) < known*Days*minutesADay {
-			return false
-		}
-	}
-	return len(p.Workload.Utilization) > 0
+	return p.Workload.Known(end.Add(-Days*day), end) >= known
 }

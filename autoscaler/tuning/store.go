@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"runtime"
 	"slices"
 	"strconv"
@@ -92,7 +93,7 @@ func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Deci
 	policies := map[schemas.ComponentID]*schemas.Policy{}
 	var ids []schemas.ComponentID // decisions are in the order of components
 	for i := range decisions {
-		if d := &decisions[i]; d.Policy.Mode != schemas.Off && d.Policy.MinReplicas > 0 && d.Formula != schemas.FormulaClassic {
+		if d := &decisions[i]; d.Policy.Mode != schemas.Off && d.Formula != schemas.FormulaClassic {
 			ids = append(ids, d.Component)
 			policies[d.Component] = &d.Policy
 			if d.Plateau != nil { // what its pods have reached earlier no longer counts
@@ -176,7 +177,8 @@ func choose(p *schemas.Policy, h *schemas.History, week *measured, before *schem
 		described.MinReplicas, described.MaxReplicas = p.MinReplicas, p.MaxReplicas // those of the floors
 	}
 	w, err := replay.Describe(described, *p, replay.Usage{
-		Start: end.Add(-Days * day), CPU: week.CPU, Memory: week.Memory, Pods: replay.Counts(week.scaled.Pods), Ready: replay.Counts(week.scaled.Ready),
+		Start: end.Add(-Days * day), CPU: week.CPU, Memory: week.Memory, Load: ofMetric(week.Load, h.Series[schemas.Custom]), Backlog: week.Backlog,
+		Pods: replay.Counts(week.scaled.Pods), Ready: replay.Counts(week.scaled.Ready),
 	})
 	if err != nil {
 		return nil, err
@@ -184,13 +186,26 @@ func choose(p *schemas.Policy, h *schemas.History, week *measured, before *schem
 	past := Past{
 		Workload: *w, Series: h.Series, End: end, LeadTime: p.LeadTime, Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before,
 		Measured: &replay.Trace{Start: w.Serving.Start, Values: week.CPU},
-		Live:     mayFollow(p, h.Requests), KeepsWindow: !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),
+		Live:     mayFollow(p, h.Requests), KeepsWindow: w.Load() != schemas.CPU || !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),
 	}
 	c, ok, err := past.Choose(PriceOf(p.Protection))
 	if !ok {
 		return nil, err
 	}
 	return &c, nil
+}
+
+// ofMetric returns the readings without those from before a series, which ends with them. They are
+// those of another metric.
+func ofMetric(readings []float64, s *schemas.Series) []float64 {
+	if s == nil {
+		return nil
+	}
+	known := s.Measured()
+	for i := range len(readings) - known.Len()*int(s.Step/time.Minute) {
+		readings[i] = math.NaN()
+	}
+	return readings
 }
 
 // PriceOf returns the price that a policy names.
@@ -211,11 +226,11 @@ func PriceOf(protection string) Price {
 // sets the target of the autoscaler, the policy has the best target and window, too. Apply returns
 // the outcome that the policy then stands for, or the zero one.
 func Apply(p *schemas.Policy, c *schemas.Choice) schemas.Outcome {
-	if c == nil || p.QuantileFrom != "" || p.MinReplicas == 0 {
+	if c == nil || p.QuantileFrom != "" || p.MinReplicas == 0 && c.Metric == "" {
 		return schemas.Outcome{}
 	}
 	p.Quantile, p.QuantileFrom, p.Choice = c.Floor.Quantile, schemas.FromReplay, c
-	if !c.Tunes() || c.Best.Target > highestTarget(c.Floor.Target, p.MaxTarget, p.StatesCapacity()) || !setsTarget(p) {
+	if !c.Tunes() || c.Metric != "" || c.Best.Target > highestTarget(c.Floor.Target, p.MaxTarget, p.StatesCapacity()) || !setsTarget(p) {
 		return c.Floor
 	}
 	if p.Quantile = c.Best.Quantile; c.Best.Target != c.Floor.Target {

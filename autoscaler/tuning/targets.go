@@ -36,7 +36,7 @@ func highestTarget(own, maxTarget float64, stated bool) float64 {
 // reached so many cores.
 func (p *Past) targets(own, reached float64) []float64 {
 	w, config := &p.Workload, hpa.DefaultConfig()
-	capacity := w.Capacity[schemas.CPU]
+	capacity := w.Capacity[w.Load()]
 	stated := capacity.From == schemas.FromPolicy
 	whole, shares, wanted := schemas.HighestTarget(own), []float64{1, 15. / 16}, 1
 	if stated {
@@ -45,7 +45,7 @@ func (p *Past) targets(own, reached float64) []float64 {
 	var out []float64
 	for _, share := range shares {
 		target := math.Round(100*whole*share) / 100
-		seen := reached > target*(1+config.UpTolerance(w.Behavior))*w.Requests[schemas.CPU]
+		seen := reached > target*(1+config.UpTolerance(w.Behavior))*w.Requests[w.Load()]
 		if seen && own < target && target <= highestTarget(own, p.MaxTarget, stated) && len(out) < wanted {
 			out = append(out, target)
 		}
@@ -73,25 +73,27 @@ func (r *Review) reached(end time.Time, before *schemas.Choice) (schemas.Level, 
 	if before != nil && before.Reached.Cores > level.Cores && end.Sub(before.Reached.At) < remembered {
 		level = before.Reached
 	}
-	if limit := r.past.Workload.CPULimit; limit > 0 {
+	if limit := r.past.Workload.CPULimit; limit > 0 && r.past.load() == schemas.CPU {
 		level.Cores = min(level.Cores, limit)
 	}
 	return level, nil
 }
 
-// measure finds the cores of one pod in each minute. If the real pods are never known, those of the
+// measure finds the load of one pod in each minute. If the real pods are never known, those of the
 // replayed autoscaler stand for them.
 func (r *Review) measure() error {
 	w := &r.past.Workload
+	load, idle := w.Demand[w.Load()], w.Requests[w.Load()]-w.Within(w.Load(), 1)
 	if !slices.ContainsFunc(w.Serving.Values, func(n float64) bool { return n > 0 }) {
-		return r.run(r.past.own(), func(m *replay.Minute) { r.made.perPod = append(r.made.perPod, m.CPU/float64(max(1, m.Ready))) })
+		return r.run(r.past.own(), func(m *replay.Minute) {
+			r.made.perPod = append(r.made.perPod, load.At(m.Start)/float64(max(1, m.Ready)))
+		})
 	}
-	cpu := w.Demand[schemas.CPU]
 	r.made.perPod = make([]float64, r.days*minutesADay)
 	for m := range r.made.perPod {
 		at := r.start.Add(time.Duration(m) * time.Minute)
 		if n := w.Serving.At(at); n > 0 {
-			r.made.perPod[m] = cpu.At(at)/n + w.IdleCPU
+			r.made.perPod[m] = load.At(at)/n + idle
 		}
 	}
 	return nil

@@ -141,7 +141,7 @@ func (r *Review) Walk(price Price) ([]Day, error) {
 	before := p.Before
 	var out []Day
 	for at := r.start.Add(Days * day); at.Before(p.End); at = at.Add(day) {
-		own := p.Workload.Utilization[schemas.CPU]
+		own := p.Workload.Target()
 		d, floor := Day{Start: at}, setting{quantile: schemas.DefaultPolicy().Quantile, target: own}
 		best := floor
 		if p.covers(at) {
@@ -178,6 +178,9 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 	}
 	s := search{review: r, end: end, alone: alone, price: price, ladder: r.past.ladder()}
 	c := schemas.Choice{Days: Days, Alone: alone}
+	if load := r.past.load(); load == schemas.Custom {
+		c.Metric, c.PerPod = cmp.Or(r.past.Series[load], &schemas.Series{Resource: load}).Name(), r.past.Workload.Serves(load)
+	}
 	if c.Floor, err = s.best(alone, []setting{own}); err != nil {
 		return c, err
 	}
@@ -223,7 +226,7 @@ func (p *Past) others(own setting, reached float64) []setting {
 	if p.Workload.MemoryBlocks() {
 		return nil // the pods that are there would stay
 	}
-	if p.guessed() && reached < p.capacity(schemas.CPU)*p.Workload.Requests[schemas.CPU] {
+	if p.guessed() && reached < p.capacity(p.load())*p.Workload.Requests[p.load()] {
 		return nil // pods that cannot reach it would show no bad minute
 	}
 	var out []setting
@@ -242,7 +245,7 @@ func (p *Past) others(own setting, reached float64) []setting {
 }
 
 // own returns the setting of the autoscaler alone.
-func (p *Past) own() setting { return setting{target: p.Workload.Utilization[schemas.CPU]} }
+func (p *Past) own() setting { return setting{target: p.Workload.Target()} }
 
 // ladder returns the floors that are tried without live floors, the cheapest first.
 func (p *Past) ladder() []setting {
@@ -349,4 +352,6 @@ func (p *Past) perPod(r schemas.Resource, share float64) float64 {
 }
 
 // guessed reports whether the capacity only follows from the user's target.
-func (p *Past) guessed() bool { return p.Workload.Capacity[schemas.CPU].From == schemas.FromTarget }
+func (p *Past) guessed() bool { return p.Workload.Capacity[p.load()].From == schemas.FromTarget }
+
+func (p *Past) load() schemas.Resource { return p.Workload.Load() }

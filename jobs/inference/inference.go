@@ -241,11 +241,16 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 		if err != nil {
 			return nil, fmt.Errorf("read the histories: %w", err)
 		}
+		problems, err := loadProblems(ctx, snapshot, part, catalog, set.DataUntil)
+		if err != nil {
+			return nil, fmt.Errorf("read the state of the loads: %w", err)
+		}
 		for few := range slices.Chunk(histories, atOnce) {
 			candidates := make([]*framework.Candidate, len(few))
 			for i := range few {
 				candidates[i] = NewCandidate(&few[i], env.Now, catalog, before[few[i].Component])
 				candidates[i].Plateau, candidates[i].NotReplayed = plateaus[few[i].Component], refused[few[i].Component]
+				candidates[i].LoadProblem = problems[few[i].Component]
 				tuning.Prepare(candidates[i], choices[few[i].Component])
 			}
 			if err := p.add(ctx, candidates); err != nil {
@@ -378,6 +383,11 @@ func NewCandidate(h *schemas.History, now time.Time, catalog Catalog, previous *
 			}
 		}
 	}
+	policy := catalog.Policy(h.Component)
+	if policy.Load != "" && policy.LoadPerPod != "" && requests[schemas.Custom] > 0 { // it may have changed since the samples
+		requests = maps.Clone(requests)
+		requests[schemas.Custom] = policy.Serves(0)
+	}
 	moves := false
 	switch m := catalog.(type) {
 	case ComponentMover:
@@ -389,7 +399,7 @@ func NewCandidate(h *schemas.History, now time.Time, catalog Catalog, previous *
 		Moves:     moves,
 		Component: h.Component,
 		Now:       now,
-		Policy:    catalog.Policy(h.Component),
+		Policy:    policy,
 		Series:    h.Series,
 		Pods:      h.Pods,
 		Requests:  requests,

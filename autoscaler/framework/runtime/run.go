@@ -176,6 +176,11 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		r.Forecasts, r.Status = nil, interrupted(ctx)
 		return r
 	}
+	if f.profile.Formula != schemas.FormulaClassic {
+		if r.Status = withLoad(c, r.Status); !r.Status.IsSuccess() {
+			r.Forecasts = nil
+		}
+	}
 	d := replicas.Plan(replicas.Input{
 		Component: c.Component,
 		Run:       run,
@@ -193,6 +198,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		Previous:  c.Previous,
 		Moves:     c.Moves,
 		Live:      c.Live,
+		Allowed:   cmp.Or(c.Target, &framework.Target{}).MaxReplicas,
 		Event:     framework.ReadEvent(r.state),
 		Collapsed: collapsed(c),
 	})
@@ -262,23 +268,14 @@ func podMemory(c *framework.Candidate) *schemas.PodMemory {
 	return replicas.FitMemory(cmp.Or(c.Series[schemas.CPU], &schemas.Series{}).Mean, memory.Mean, c.Pods)
 }
 
-// idle returns half of the usage that each resource has at least when the component is
-// awake, for resources whose usage is 0 at other times. One bucket in twenty may have less,
-// because the component was awake for only a part of it.
+// idle returns [replicas.Idle] of each resource of a component that may sleep.
 func idle(c *framework.Candidate) map[schemas.Resource]float64 {
 	out := make(map[schemas.Resource]float64)
 	if c.Policy.MinReplicas > 0 {
 		return out
 	}
 	for r, s := range c.Series {
-		if s == nil || !slices.Contains(s.Mean, 0) {
-			continue
-		}
-		awake := slices.DeleteFunc(slices.Clone(s.Mean), func(v float64) bool { return !(v > 0) })
-		if len(awake) > 0 {
-			slices.Sort(awake)
-			out[r] = awake[len(awake)/20] / 2
-		}
+		out[r] = replicas.Idle(s)
 	}
 	return out
 }
