@@ -84,6 +84,8 @@ type Config struct {
 	// Both are optional.
 	Usage    Usage
 	Measured <-chan struct{}
+	// Loads has the readings of the loads that policies name. It is nil without Prometheus.
+	Loads Loads
 
 	// Notify receives the changes of state that matter to an operator. It is optional, and must
 	// not block.

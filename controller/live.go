@@ -38,12 +38,12 @@ func (c *Controller) live(ctx context.Context, now time.Time) error {
 	c.findPlateaus(f.decisions, now)
 	followers := map[schemas.ComponentID]*follower{}
 	floors, shadows := map[schemas.ComponentID]schemas.LiveFloor{}, map[schemas.ComponentID]schemas.LiveFloor{}
-	blind := 0
+	recent, blind := c.followed(ctx, f.decisions, now), 0
 	for id, d := range f.decisions {
 		if d.Live == nil || !d.Applied && d.Policy.Mode != schemas.Shadow || !now.Before(d.Expires) {
 			continue
 		}
-		readings, at := c.config.Usage.Recent(id)
+		readings, at := recent(d)
 		if at.IsZero() {
 			return nil
 		}

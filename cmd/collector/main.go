@@ -77,6 +77,7 @@ type settings struct {
 	controller, prometheus, history string
 	login                           string
 	labels                          prometheus.Labels
+	allowed                         prometheus.Allowed
 	file                            history.Options
 	options                         collector.Options
 }
@@ -92,6 +93,7 @@ func program() jobs.Program {
 			f.StringVar(&s.prometheus, "prometheus", "", "`URL` of a Prometheus server to read usage from")
 			f.StringVar(&s.login, "prometheus-config", "", "`file` with the login for -prometheus, in the form of http_config (default: the text in $"+prometheus.LoginVariable+")")
 			f.Var(&s.labels, "prometheus-label", "`label=value` of the series of this cluster, such as cluster=eu-1, if the server has several clusters; may be given several times")
+			f.Var(&s.allowed, "load-metric", "`pattern` of the metrics that the load of a policy may read in its own namespace, such as vllm:*, or NAMESPACE/METRIC for all their series; may be given several times")
 			f.StringVar(&s.history, "history", "", "`file` of recorded usage to read")
 			f.Var((*prometheus.Labels)(&s.file.Labels), "file-label", "`LABEL=VALUE` of the rows to read, if the file has several clusters")
 			f.Func("file-timezone", "`zone` of times without a time zone in -history, such as UTC or Europe/Madrid", func(text string) (err error) {
@@ -143,7 +145,7 @@ func (s *settings) source(ctx context.Context, env jobs.Env, opts *collector.Opt
 		if err != nil {
 			return nil, err
 		}
-		return prometheus.New(s.prometheus, client, prometheus.Options{Scope: scope, HTTP: web, Labels: s.labels, Log: env.Log})
+		return prometheus.New(s.prometheus, client, prometheus.Options{Scope: scope, HTTP: web, Labels: s.labels, Allowed: s.allowed, Log: env.Log})
 	case s.cluster.Cluster:
 		client, err := s.cluster.Connect()
 		if err != nil {

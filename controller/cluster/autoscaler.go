@@ -294,6 +294,7 @@ type Autoscalers struct {
 	// byNamespace is computed on the first use.
 	byNamespace map[string][]*Autoscaler
 	given       given // nil unless [Autoscalers.UseNames] was called
+	policies    Policies
 }
 
 // Autoscalers lists the autoscalers of the namespaces, or of all namespaces if none is

@@ -39,6 +39,8 @@ type Component struct {
 	// NotForecast explains which metrics of the autoscaler are not forecast,
 	// and why.
 	NotForecast []string
+	// Queue names the one of them that measures a queue, if any does.
+	Queue string
 	// Instance is the workload's label app.kubernetes.io/instance.
 	Instance string
 }
@@ -64,6 +66,7 @@ func (c *Component) Unscaled(p *schemas.Policy) string {
 func (c *Component) BasePolicy() schemas.Policy {
 	p := schemas.DefaultPolicy()
 	p.LimitCPU(c.Limits[schemas.CPU], c.Requests[schemas.CPU])
+	p.Queue = c.Queue
 	if c.LeadTime > 0 {
 		p.LeadTime = c.LeadTime
 	}
@@ -103,7 +106,10 @@ func (c *Client) ComponentsUnder(ctx context.Context, scope Scope, scalers *Auto
 	for _, f := range all {
 		component := w.component(ctx, f)
 		component.Owner = scalers.Owner(component.Ref(), component.Requests)
-		_, component.NotForecast = scalers.Metric(component.Ref())
+		component.NotForecast, component.Queue = f.triggers.left(), f.triggers.queue()
+		if user := component.Owner.User; user != nil {
+			component.Target.MaxReplicas = user.Bounds().Max
+		}
 		if component.Owner.Conflict == "" && !component.Unknown {
 			component.Owner.Conflict = w.overlap(ctx, component, f.pods)
 		}

@@ -27,6 +27,11 @@ type Description struct {
 	Container string
 	// CPUField is the path of the target CPU utilization in the object, or "".
 	CPUField string
+	// Absolute means that the CPU target is an amount, and Vertical that a VerticalPodAutoscaler sets requests.
+	Absolute, Vertical bool
+	// Metrics are the loads that it scales on, or nil. Queue names the metric of its queue, or is "".
+	Metrics *Metrics
+	Queue   string
 	// Left says why Setup is not all that decides, or is "".
 	Left string
 }
@@ -34,6 +39,11 @@ type Description struct {
 // Describe returns the autoscaler of a workload, or nil if the user has none. Requests are those of
 // a pod or, if the result has a Container, of that.
 func (s *Autoscalers) Describe(target Ref, requests schemas.Requests) *Description {
+	return s.DescribeAs(target, requests, "")
+}
+
+// DescribeAs is [Autoscalers.Describe] with the metricKind of a policy.
+func (s *Autoscalers) DescribeAs(target Ref, requests schemas.Requests, metricKind string) *Description {
 	users := s.Owner(target, requests).Users
 	if len(users) == 0 {
 		return nil
@@ -53,11 +63,25 @@ func (s *Autoscalers) Describe(target Ref, requests schemas.Requests) *Descripti
 	alone.Add(user.Resource, d.read(user))
 	setup, _ := alone.Setup(target, requests, nil)
 	d.Setup = *setup
+	others := slices.DeleteFunc(s.triggers(target, metricKind), func(t trigger) bool { return strings.Contains(t.Name, ofContainer) })
+	d.Triggers, d.Metrics, d.Queue = others.describe(s.scaledObject(target)), others.metrics(), others.queue()
+	if d.Triggers != nil && d.Triggers.Unknown != "" {
+		d.Left = "it also scales on " + d.Triggers.Unknown
+	}
+	d.Vertical = s.vertical(target, nil, schemas.Requests{schemas.CPU: 1, schemas.Memory: 1}) != ""
 	if len(users) > 1 {
 		d.Left = "it has several autoscalers"
 	}
-	d.Others = d.Left != ""
+	d.Others = d.Left != "" || d.Triggers != nil
 	return d
+}
+
+// MetricName names its load or else its queue, for a message.
+func (d *Description) MetricName() string {
+	if d.Metrics != nil {
+		return Printable(d.Metrics.Largest.Name)
+	}
+	return Printable(d.Queue)
 }
 
 // read notes the metrics of an autoscaler. It returns a copy whose targets for the one container
@@ -79,13 +103,16 @@ func (d *Description) read(a *Autoscaler) *unstructured.Unstructured {
 		plain = append(plain, m)
 		r := schemas.Resource(name)
 		if !slices.Contains(schemas.PodResources(), r) {
-			d.Left = cmp.Or(d.Left, "it also scales on "+Printable(cmp.Or(texts(m, field, "metric")["name"], name, kind)))
+			if !keda && texts(m, field, "metric")["name"] == "" { // otherwise it is among the triggers
+				d.Left = cmp.Or(d.Left, "it also scales on "+Printable(cmp.Or(name, kind)))
+			}
 			continue
 		}
 		if containers = append(containers, container); !slices.Contains(d.Resources, r) {
 			d.Resources = append(d.Resources, r)
 		}
 		if r == schemas.CPU && !a.UnderKEDA() {
+			d.Absolute = d.Absolute || cmp.Or(texts(m)["metricType"], texts(m, field, "target")["type"], texts(m, "metadata")["type"]) == "AverageValue"
 			d.CPUField = cmp.Or(d.CPUField, fmt.Sprintf("/spec/%s/%d/%s", list, i, path))
 		}
 		if unstructured.RemoveNestedField(m, "metadata", "containerName"); !keda {

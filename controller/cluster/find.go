@@ -42,6 +42,9 @@ type found struct {
 	// template means that the name comes from the labels of a pod template.
 	template bool
 	instance string // the value of labelInstance
+
+	stated   schemas.Policy // see [Policies.stated]
+	triggers triggers
 }
 
 // newest returns the pod that was created last, or nil if there are no pods.
@@ -117,7 +120,7 @@ func (w *workloads) find(ctx context.Context, scope Scope) ([]*found, error) {
 	if ctx.Err() != nil { // the error is not one of a component
 		return nil, Error("look up workloads", context.Cause(ctx))
 	}
-	names, err := w.givenNames(ctx, scope)
+	names, policies, err := w.givenNames(ctx, scope)
 	if err != nil {
 		return nil, err
 	}
@@ -125,6 +128,8 @@ func (w *workloads) find(ctx context.Context, scope Scope) ([]*found, error) {
 		return cmp.Or(a.ref.compare(b.ref), a.id.Compare(b.id))
 	}))
 	for _, f := range out {
+		f.stated = policies.stated(f.id)
+		f.triggers = w.scalers.triggers(f.ref, f.stated.MetricKind)
 		for _, p := range f.pods {
 			p.Component = f.id
 		}
@@ -296,8 +301,8 @@ func (c *Client) Names(ctx context.Context, scope Scope) (*Names, error) {
 			continue
 		}
 		out.components[f.ref.plain()], out.Workloads[f.id] = f.id, w.named(f)
-		if all, _ := scalers.forecastable(f.ref); len(all) > 0 {
-			out.Metrics[f.id] = &Metrics{all, largest(all)}
+		if m := f.triggers.metrics(); m != nil {
+			out.Metrics[f.id] = m
 		}
 		for _, p := range f.pods {
 			if p.Ready && (out.oldest == nil || p.Created.Before(out.oldest.Created)) {

@@ -40,7 +40,9 @@ func givenIn(policies []*v1alpha1.ScalingPolicy) given {
 }
 
 // UseNames lets [Client.ComponentsUnder] take the given names from these policies, instead of listing them.
-func (s *Autoscalers) UseNames(policies []*v1alpha1.ScalingPolicy) { s.given = givenIn(policies) }
+func (s *Autoscalers) UseNames(policies []*v1alpha1.ScalingPolicy) {
+	s.given, s.policies = givenIn(policies), NewPolicies(policies)
+}
 
 // GivenNames returns the names for the status of each service: those of the components, and then the
 // former ones.
@@ -62,16 +64,17 @@ func GivenNames(policies []*v1alpha1.ScalingPolicy, components []*Component) map
 	return out
 }
 
-// givenNames returns the given names. There are none without an installation, or for who may not read them.
-func (w *workloads) givenNames(ctx context.Context, scope Scope) (given, error) {
+// givenNames returns the given names and the policies. There are none without an installation, or
+// for who may not read them.
+func (w *workloads) givenNames(ctx context.Context, scope Scope) (given, Policies, error) {
 	if w.scalers.given != nil {
-		return w.scalers.given, nil
+		return w.scalers.given, w.scalers.policies, nil
 	}
 	policies, _, err := w.client.ListPolicies(ctx, scope.Namespaces...)
 	if IsForbidden(err) || schemas.CodeOf(err) == schemas.CodeNotFound {
 		err = nil
 	}
-	return givenIn(policies), err
+	return givenIn(policies), NewPolicies(policies), err
 }
 
 // holder returns the entry of a name, or nil.

@@ -26,7 +26,7 @@ const ofApp = "{type: ContainerResource, containerResource: {name: cpu, containe
 var manifestCases = []struct{ name, text, want string }{
 	{"v1", manifestOf("v1", "name: a", "minReplicas: 3, targetCPUUtilizationPercentage: 55"), "HorizontalPodAutoscaler/a 3-9 map[cpu:0.55]"},
 	{"v1 with annotations", manifestOf("v1", `name: a, annotations: {autoscaling.alpha.kubernetes.io/metrics: '[{"type":"Pods","pods":{"metricName":"hits","targetAverageValue":"5"}}]', `+
-		`autoscaling.alpha.kubernetes.io/behavior: '{"ScaleDown":{"StabilizationWindowSeconds":30}}'}`, ""), `map[] it also scales on hits{"scaleDown":{"stabilizationWindowSeconds":30}}`},
+		`autoscaling.alpha.kubernetes.io/behavior: '{"ScaleDown":{"StabilizationWindowSeconds":30}}'}`, ""), `map[] hits{"scaleDown":{"stabilizationWindowSeconds":30}}`},
 	{"v2beta1", manifestOf("v2beta1", "name: a", "metrics: [{type: Resource, resource: {name: memory, targetAverageUtilization: 55}}]"), "map[memory:0.55]"},
 	{"the default metric", manifestOf("v2", "name: a", ""), "1-9 map[cpu:0.8]"},
 	{"an amount", manifestOf("v2", "name: a", "metrics: [{type: Resource, resource: {name: cpu, target: {type: AverageValue, averageValue: 1}}}]"), "map[cpu:0.25]"},
@@ -52,7 +52,7 @@ func TestManifestsAreReadAsAServerWould(t *testing.T) {
 		got := ""
 		for _, target := range all.Targets() {
 			d := all.Describe(target, schemas.Requests{schemas.CPU: 4})
-			got += fmt.Sprintf("%s/%s %d-%d %v %s%s", d.Kind, d.Name, d.MinReplicas, d.MaxReplicas, d.Utilization, d.Container+d.Keeper+d.Left, string(d.Behavior))
+			got += fmt.Sprintf("%s/%s %d-%d %v %s%s", d.Kind, d.Name, d.MinReplicas, d.MaxReplicas, d.Utilization, d.Container+d.Keeper+d.Left+d.MetricName(), string(d.Behavior))
 		}
 		if got += fmt.Sprint(skipped); !strings.Contains(got, tt.want) {
 			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)

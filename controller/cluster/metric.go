@@ -1,19 +1,13 @@
 package cluster
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -23,44 +17,9 @@ import (
 // self-scaling needs no access to a metrics server.
 //
 // A metric is forecast if its target is a value for each pod (AverageValue, or the
-// utilization of one container), and if it does not depend on the number of pods. The
-// length of a queue does depend on it: more pods make the queue shorter, so its past says
-// little about future work. The API does not tell what a metric measures. These rules
-// decide:
-//
-//   - A metric is a queue or a delay if a word in its name, in its labels or, with KEDA, in
-//     the metadata of its trigger says so: see waiting.
-//   - A trigger of KEDA is a queue unless it reads a monitoring system: see monitoring.
-//   - A metric that reads a floor or a number of pods would forecast itself: see ownOutput. So
-//     would the memory that each pod holds.
-//
+// utilization of one container), and if it does not depend on the number of pods: see meaning.go.
 // Of several such metrics the largest counts, as for the autoscaler. They become one metric
 // in pods.
-
-// waiting matches words for queues and delays.
-var waiting = regexp.MustCompile(`(?i)queue|backlog|pending|waiting|unacked|undelivered|messages|kafka|rabbitmq|pubsub|latency|duration|delay|` +
-	`(?:^|[^a-z])(?:sqs|lag|age|depth|length)(?:[^a-z]|$)|(?-i:[a-z](?:Lag|Depth|Length))`)
-
-// ownOutput matches the metrics and the addresses of self-scaling, and the numbers of replicas that
-// kube-state-metrics has.
-var ownOutput = regexp.MustCompile(`selfscaling[_.:]|//[a-z0-9-]*self-scaling-(?:api|controller|standalone)\b|kube_[a-z_]+_replicas`)
-
-// heldByPods matches the names of metrics of memory.
-var heldByPods = regexp.MustCompile(`(?i)(?:^|[_.:])(?:memory|heap)(?:[_.:]|$)`)
-
-// counted matches the names of a histogram's counter, such as
-// http_request_duration_seconds_count. It counts requests and is no delay.
-var counted = regexp.MustCompile(`(?i)(latency|duration)[a-z_]*_count`)
-
-// monitoring has the types of KEDA's triggers that read a monitoring system.
-var monitoring = []string{
-	"prometheus", "datadog", "new-relic", "dynatrace", "splunk", "graphite", "influxdb", "loki", "metrics-api",
-	"aws-cloudwatch", "azure-monitor", "azure-log-analytics", "gcp-stackdriver",
-}
-
-// triggerNumber matches the start of the name that KEDA gives the metric of a trigger, as
-// in s0-prometheus.
-var triggerNumber = regexp.MustCompile(`^s([0-9]+)-`)
 
 // metricScaler has the fields of a HorizontalPodAutoscaler that describe its metrics.
 type metricScaler struct {
@@ -78,8 +37,8 @@ type metricScaler struct {
 // none to forecast. Its usage is nil if the status does not have it. Left explains why
 // other metrics are not forecast.
 func (s *Autoscalers) Metric(target Ref) (metric *schemas.Metric, left []string) {
-	all, left := s.forecastable(target)
-	return largest(all), left
+	all := s.triggers(target, "")
+	return largest(all.of(schemas.KindLoad)), all.left()
 }
 
 // Metrics are the metrics of one autoscaler that can be forecast.
@@ -138,45 +97,7 @@ func metricName(name string) string {
 	return strings.ToValidUTF8(name[:min(len(name), schemas.MaxMetricName)], "")
 }
 
-// forecastable returns the metrics of a workload's autoscaler that can be forecast, and
-// explains why others cannot.
-func (s *Autoscalers) forecastable(target Ref) (all []schemas.Metric, left []string) {
-	scalers := s.byTarget[target.key()]
-	var triggers []map[string]any
-	for _, a := range scalers {
-		if a.Resource == ScaledObjectResource {
-			triggers = a.metrics()
-		}
-	}
-	for _, a := range scalers {
-		if a.Resource != HPAResource || a.Owned() {
-			continue
-		}
-		var h metricScaler
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(a.Object.Object, &h); err != nil {
-			continue // an API server admits no such object
-		}
-		for i := range h.Spec.Metrics {
-			m := &h.Spec.Metrics[i]
-			name, words, target := describeMetric(m)
-			if target == nil {
-				continue
-			}
-			value, why := perPod(target.AverageUtilization, target.AverageValue), ""
-			if underKEDA(a.Object) && m.External != nil {
-				words, why = describeTrigger(name, triggers)
-			}
-			if why = cmp.Or(why, unfit(value, words)); why != "" {
-				left = append(left, fmt.Sprintf("%s of %s is not forecast, because %s", name, a, why))
-				continue
-			}
-			all = append(all, schemas.Metric{Name: metricName(name), Target: value, Usage: h.total(i, name)})
-		}
-	}
-	return all, left
-}
-
-// describeMetric returns the name of a metric, its name with its labels, and its target.
+// describeMetric returns the name of a metric, its name with those of its labels, and its target.
 // The target is nil for the resources of whole pods, which are measured separately.
 func describeMetric(m *autoscalingv2.MetricSpec) (name, words string, target *autoscalingv2.MetricTarget) {
 	var id autoscalingv2.MetricIdentifier
@@ -195,7 +116,7 @@ func describeMetric(m *autoscalingv2.MetricSpec) (name, words string, target *au
 	}
 	words = id.Name
 	if id.Selector != nil {
-		words += " " + metav1.FormatLabelSelector(id.Selector)
+		words += " " + strings.Join(slices.Sorted(maps.Keys(id.Selector.MatchLabels)), " ")
 	}
 	return id.Name, words, target
 }
@@ -221,41 +142,6 @@ func perPod(utilization *int32, value *resource.Quantity) float64 {
 		return value.AsApproximateFloat64()
 	}
 	return 0
-}
-
-// describeTrigger returns the metadata of a ScaledObject's trigger, or explains why its
-// metric cannot be forecast.
-func describeTrigger(name string, triggers []map[string]any) (words, why string) {
-	kind := "unknown"
-	if m := triggerNumber.FindStringSubmatch(name); m != nil {
-		if i, err := strconv.Atoi(m[1]); err == nil && i < len(triggers) {
-			kind = texts(triggers[i])["type"]
-			said := texts(triggers[i], "metadata")
-			delete(said, "serverAddress") // the name of a server may contain the word queue
-			words = strings.Join(slices.Sorted(maps.Values(said)), " ")
-		}
-	}
-	if !slices.Contains(monitoring, kind) {
-		why = fmt.Sprintf("its trigger is of type %s and reads no monitoring system: it is taken for a queue, whose length depends on the number of pods", kind)
-	}
-	return words, why
-}
-
-// unfit explains why a metric cannot be forecast, or returns "".
-func unfit(target float64, words string) string {
-	if !(target >= schemas.MinTarget && target <= schemas.MaxCustom) {
-		return "its target is not a value for each pod (AverageValue)"
-	}
-	if ownOutput.MatchString(words) {
-		return "it reads the floor of self-scaling or a number of pods, which is no load"
-	}
-	if heldByPods.MatchString(words) {
-		return "it measures memory, which grows with the number of pods"
-	}
-	if word := waiting.FindString(counted.ReplaceAllString(words, "")); word != "" {
-		return fmt.Sprintf("it measures what waits (%s), which depends on the number of pods", strings.Trim(word, " =_-./"))
-	}
-	return ""
 }
 
 // total returns the value of metric i over all pods, or nil if it is unknown. If the

@@ -24,17 +24,20 @@ type Named struct {
 	PodLevel bool
 	// Container is the one whose usage counts, or "" for all.
 	Container string
+	// Stated has what its policy says about the load. Queue names the metric of its queue, if it has one.
+	Stated schemas.Policy
+	Queue  string
 }
 
 // named describes a workload that was found.
 func (w *workloads) named(f *found) Named {
-	n := Named{Ref: f.ref}
+	n := Named{Ref: f.ref, Stated: f.stated, Queue: f.triggers.queue()}
 	if p := f.newest(); p != nil {
 		n.Requests, n.CPULimit, n.PodLevel = p.Requests, p.Limits[schemas.CPU], p.podLevel
 	} else if l := w.known[f.ref.key()]; l != nil {
 		n.Requests = l.requests
 	}
-	if n.Setup, _ = w.scalers.Setup(f.ref, n.Requests, f.leads()); n.Setup == nil {
+	if n.Setup, _ = w.scalers.setup(f.ref, n.Requests, f.leads(), f.triggers); n.Setup == nil {
 		return n
 	}
 	n.Setup.CPULimit = n.CPULimit

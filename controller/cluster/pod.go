@@ -96,12 +96,12 @@ func (c *Client) Pods(ctx context.Context, scope Scope) (pods []*Pod, components
 			}
 			s.Asleep, s.Requests = true, l.requests
 		}
-		s.Metric, _ = scalers.Metric(f.ref)
+		s.Metric = largest(f.triggers.of(schemas.KindLoad))
 		requests := s.Requests
 		if p := f.newest(); p != nil {
 			requests = p.Requests
 		}
-		s.Setup, s.Floor = scalers.Setup(f.ref, requests, f.leads())
+		s.Setup, s.Floor = scalers.setup(f.ref, requests, f.leads(), f.triggers)
 		if p := f.newest(); p != nil && s.Setup != nil {
 			s.Setup.CPULimit = p.Limits[schemas.CPU]
 		}

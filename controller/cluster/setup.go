@@ -13,6 +13,10 @@ import (
 // given requests and lead times, and the minReplicas that it has now. It returns nil if there
 // is no autoscaler, or if there are several.
 func (s *Autoscalers) Setup(target Ref, requests schemas.Requests, leads []time.Duration) (*schemas.Setup, int32) {
+	return s.setup(target, requests, leads, s.triggers(target, ""))
+}
+
+func (s *Autoscalers) setup(target Ref, requests schemas.Requests, leads []time.Duration, others triggers) (*schemas.Setup, int32) {
 	owner := s.Owner(target, requests)
 	user := owner.User
 	if user == nil {
@@ -39,6 +43,7 @@ func (s *Autoscalers) Setup(target Ref, requests schemas.Requests, leads []time.
 		}
 	}
 	setup.Others = slices.ContainsFunc(hpa.metrics(), func(m map[string]any) bool { return resourceWanted(m).resource == "" })
+	setup.Triggers = others.describe(s.scaledObject(target))
 	if target, ok := hpa.LiveTarget(); ok && hpa.HasTarget() {
 		setup.Target = float64(target) / 100
 	}

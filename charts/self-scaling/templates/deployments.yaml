@@ -52,6 +52,9 @@ spec:
             {{- include "self-scaling.args" (list $ $program) | nindent 12 }}
           env:
             {{- $storeEnv | nindent 12 }}
+            {{- with and (eq $program "controller") $.Values.prometheus.loadMetrics (include "self-scaling.prometheusEnv" $) }}
+            {{- . | nindent 12 }}
+            {{- end }}
             {{- with include "self-scaling.tracingEnv" $ }}
             {{- . | nindent 12 }}
             {{- end }}

@@ -2,6 +2,7 @@ package lead_test
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -165,5 +166,30 @@ func TestOptionsThatCannotWorkAreRefused(t *testing.T) {
 		if _, err := lead.New(server.Config(), o); schemas.CodeOf(err) != schemas.CodeInvalidConfig {
 			t.Errorf("%+v: error %v", o, err)
 		}
+	}
+}
+
+func TestWhoLeavesIsRelievedOnlyByALivingLeader(t *testing.T) {
+	for name, tt := range map[string]struct {
+		holder  string
+		renewed time.Duration
+		want    bool
+	}{"another": {"b", time.Hour, true}, "one that has died": {"b", -time.Hour, false}, "nobody": {"", time.Hour, false}, "itself": {"a", time.Hour, false}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			server := clustertest.New(t, clustertest.Kinds()...)
+			server.Load("controller", fmt.Sprintf("apiVersion: coordination.k8s.io/v1\nkind: Lease\nmetadata: {name: controller, namespace: self-scaling}\nspec: {holderIdentity: %q, renewTime: %q}\n",
+				tt.holder, time.Now().UTC().Add(tt.renewed).Format("2006-01-02T15:04:05.000000Z")))
+			e, err := lead.New(server.Config(), lead.Options{Namespace: "self-scaling", Name: "controller", Identity: "a"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !tt.want {
+				e.Hurry()
+			}
+			if got := e.Relieved(t.Context()); got != tt.want {
+				t.Errorf("relieved: %t", got)
+			}
+		})
 	}
 }

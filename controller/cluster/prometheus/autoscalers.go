@@ -142,9 +142,12 @@ func metricOf(m model.Metric, v float64) autoscalingv2.MetricSpec {
 	if kind != "utilization" {
 		target = autoscalingv2.MetricTarget{Type: autoscalingv2.AverageValueMetricType, AverageValue: resource.NewMilliQuantity(int64(math.Round(1000*min(v, schemas.MaxCustom))), resource.DecimalSI)}
 	}
+	if kind == "value" {
+		target = autoscalingv2.MetricTarget{Type: autoscalingv2.ValueMetricType, Value: target.AverageValue}
+	}
 	switch {
 	case name != corev1.ResourceCPU && name != corev1.ResourceMemory || kind == "value" || !(v > 0):
-		return autoscalingv2.MetricSpec{Type: autoscalingv2.ExternalMetricSourceType, External: &autoscalingv2.ExternalMetricSource{Metric: autoscalingv2.MetricIdentifier{Name: string(name)}}}
+		return autoscalingv2.MetricSpec{Type: autoscalingv2.ExternalMetricSourceType, External: &autoscalingv2.ExternalMetricSource{Metric: autoscalingv2.MetricIdentifier{Name: string(name)}, Target: target}}
 	case container != "":
 		return autoscalingv2.MetricSpec{Type: autoscalingv2.ContainerResourceMetricSourceType, ContainerResource: &autoscalingv2.ContainerResourceMetricSource{Name: name, Container: container, Target: target}}
 	}

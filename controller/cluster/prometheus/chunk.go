@@ -45,7 +45,9 @@ type component struct {
 	id                    schemas.ComponentID
 	pods                  []*pod
 	floor, exists, custom course
-	limits                bool // any of its containers has a series of a CPU limit
+	backlog               course
+	load                  *load // of its policy, or nil
+	limits                bool  // any of its containers has a series of a CPU limit
 }
 
 // course has a value for each minute of a chunk. It is nil, or NaN, where nothing is known.
@@ -118,7 +120,11 @@ func (r *reader) measure(ctx context.Context, from, to time.Time) (*chunk, error
 			return nil, err
 		}
 	}
-	return c, c.askWorkloads(ctx)
+	if err := c.askWorkloads(ctx); err != nil {
+		return nil, err
+	}
+	c.askLoads(ctx)
+	return c, ctx.Err()
 }
 
 // askPods runs queries about pods, and gives each pod its series.
@@ -179,7 +185,9 @@ func (c *chunk) pod(k key) *pod {
 // exist.
 func (c *chunk) askWorkloads(ctx context.Context) error {
 	autoscalers, empty := map[key]*component{}, map[string]bool{}
+	queues := false
 	for _, x := range c.components {
+		queues = queues || x.Queue != "" && x.Stated.Load != ""
 		if x.HPA != "" {
 			autoscalers[key{x.Ref.Namespace, x.HPA}] = x
 		}
@@ -195,7 +203,7 @@ func (c *chunk) askWorkloads(ctx context.Context) error {
 	}
 	ask(len(autoscalers) > 0, c.hpa("", "spec_min_replicas", ""))
 	ask(len(empty) > 0, c.existence(slices.Sorted(maps.Keys(empty))))
-	ask(len(c.names.Metrics) > 0, c.metrics())
+	ask(len(c.names.Metrics) > 0 || queues, c.metrics())
 	answers, err := c.askAll(ctx, questions)
 	for _, s := range slices.Concat(answers...) {
 		if x := autoscalers[keyOf(s.Metric, "horizontalpodautoscaler")]; x != nil {
@@ -207,6 +215,8 @@ func (c *chunk) askWorkloads(ctx context.Context) error {
 		}
 		if metric == "" && c.maySleep(x) {
 			c.add(&x.exists, s)
+		} else if metric != "" && metric == x.Queue {
+			c.add(&x.backlog, s)
 		} else if share := c.names.Metrics[x.id].Share(metric); share > 0 {
 			for i := range s.Values {
 				s.Values[i].Value *= model.SampleValue(share)

@@ -260,7 +260,10 @@ func (c *chunk) sample(x *component, first int, readings []reading) schemas.Samp
 		if x.floor.has(first + i) {
 			scaling.Floor[i] = count(x.floor[first+i])
 		}
-		if r.pods == 0 {
+		if x.backlog != nil {
+			s.Backlog = append(s.Backlog, x.backlog.at(first+i))
+		}
+		if r.pods == 0 && x.load == nil {
 			custom[i] = 0
 		}
 		if r.pods >= 0 {
@@ -268,12 +271,20 @@ func (c *chunk) sample(x *component, first int, readings []reading) schemas.Samp
 		}
 	}
 	s.CPU, s.Memory = usageOf(cpu, schemas.CPU), usageOf(memory, schemas.Memory)
-	if s.CPU != nil || s.Memory != nil {
-		s.Minutes = map[schemas.Resource]schemas.Readings{schemas.CPU: cpu, schemas.Memory: memory}
+	if x.load != nil {
+		s.Custom = &schemas.Metric{Name: x.Stated.LoadName(), Target: cmp.Or(x.Stated.Serves(0), 1), Usage: usageOf(custom, schemas.Custom)}
+	} else if m := c.names.Metrics[x.id]; m != nil {
+		s.Custom = &schemas.Metric{Name: m.Largest.Name, Target: m.Largest.Target, Usage: usageOf(custom, schemas.Custom)}
+	}
+	if s.Readings() > 0 {
+		s.Minutes = map[schemas.Resource]schemas.Readings{schemas.CPU: cpu, schemas.Memory: memory, schemas.Custom: custom}
 		maps.DeleteFunc(s.Minutes, func(r schemas.Resource, _ schemas.Readings) bool { return s.Usage(r) == nil })
 	}
-	if m := c.names.Metrics[x.id]; m != nil {
-		s.Custom = &schemas.Metric{Name: m.Largest.Name, Target: m.Largest.Target, Usage: usageOf(custom, schemas.Custom)}
+	if usageOf(s.Backlog, schemas.Custom) == nil {
+		s.Backlog = nil
+	}
+	if c.opts.Starts {
+		s.StartCPU = x.startCPU(first, n)
 	}
 	requests, limit := c.size(x, newest)
 	if v := requests[schemas.CPU]; v > 0 && c.requests {
@@ -284,6 +295,9 @@ func (c *chunk) sample(x *component, first int, readings []reading) schemas.Samp
 	}
 	if x.Setup != nil {
 		scaling.Setup, s.Scaling = *x.Setup, scaling
+		if x.load != nil {
+			scaling.Setup.LoadProblem = x.load.problem(first + n - 1)
+		}
 		if c.requests {
 			scaling.Setup.Requests, scaling.Setup.CPULimit = requests, limit
 		}

@@ -88,6 +88,10 @@ type Options struct {
 	// Estimate lets Ready pods without a reading count with the mean of the others, if those are at
 	// least half of them. Otherwise, such a minute is unknown.
 	Estimate bool
+	// Starts asks for [schemas.Sample.StartCPU].
+	Starts bool
+	// Allowed are the metrics that the queries of policies may read. The default is none.
+	Allowed Allowed
 }
 
 // Source is a [schemas.UsageSource] that reads from a Prometheus server, or from another

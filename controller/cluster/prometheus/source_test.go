@@ -6,6 +6,7 @@ import (
 	"math"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -205,7 +206,10 @@ func TestTheMetricsOfAutoscalersAreRead(t *testing.T) {
 	}
 	want := []schemas.Sample{{Component: schemas.ComponentID{Namespace: "ns", Service: "shop", Component: "web"}, Start: midnight,
 		Custom: &schemas.Metric{Name: "the largest of http_requests, sessions (in pods)", Target: 1, Usage: &schemas.Usage{Mean: 4, Max: 5, Count: 2}}}}
-	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(schemas.Sample{}, "Scaling")); diff != "" {
+	unknown := slices.Repeat(schemas.Readings{math.NaN()}, 15)
+	want[0].Minutes = map[schemas.Resource]schemas.Readings{schemas.Custom: append(schemas.Readings{3, 5}, unknown[2:]...)}
+	want[0].Backlog = append(schemas.Readings{99, 99, 99}, unknown[3:]...)
+	if diff := cmp.Diff(want, got, cmpopts.EquateNaNs(), cmpopts.IgnoreFields(schemas.Sample{}, "Scaling")); diff != "" {
 		t.Errorf("samples (-want +got):\n%s", diff)
 	}
 }

@@ -19,7 +19,11 @@ type recent struct {
 }
 
 // hour has the demand of all Ready pods, and that of one as a share of its request.
-type hour struct{ total, perPod []float64 }
+// Load has the readings of the metric with that name.
+type hour struct {
+	total, perPod, load []float64
+	metric              string
+}
 
 // add adds the readings of a minute. It forgets components without a reading in the last hour, and
 // everything if the clock has gone back.
@@ -29,26 +33,47 @@ func (r *recent) add(at time.Time, found map[schemas.ComponentID]*reading) {
 		r.of = map[schemas.ComponentID]*hour{}
 	}
 	for id, h := range r.of {
-		for _, readings := range [][]float64{h.total, h.perPod} {
+		for _, readings := range [][]float64{h.total, h.perPod, h.load} {
 			for i := copy(readings, readings[passed:]); i < recentMinutes; i++ {
 				readings[i] = math.NaN()
 			}
 		}
-		if !slices.ContainsFunc(h.total, func(v float64) bool { return !math.IsNaN(v) }) {
+		if known := func(v float64) bool { return !math.IsNaN(v) }; !slices.ContainsFunc(h.total, known) && !slices.ContainsFunc(h.load, known) {
 			delete(r.of, id)
 		}
 	}
 	for id, x := range found {
-		if x.cpu.Ready == 0 || 2*x.cpu.Ready < x.ready {
-			continue
+		if m := x.metric; m != nil && m.Usage != nil {
+			h := r.hourOf(id)
+			if h.metric != m.Name {
+				h.metric, h.load = m.Name, unknownHour()
+			}
+			h.load[recentMinutes-1] = m.Usage.Mean
 		}
-		if r.of[id] == nil {
-			unknown := slices.Repeat([]float64{math.NaN()}, recentMinutes)
-			r.of[id] = &hour{unknown, slices.Clone(unknown)}
+		if x.cpu.Ready > 0 && 2*x.cpu.Ready >= x.ready {
+			h, demand := r.hourOf(id), x.cpu.Demand()
+			h.total[recentMinutes-1], h.perPod[recentMinutes-1] = demand, demand/float64(x.cpu.Ready)/cmp.Or(x.requests[schemas.CPU], math.NaN())
 		}
-		demand := x.cpu.Demand()
-		r.of[id].total[recentMinutes-1], r.of[id].perPod[recentMinutes-1] = demand, demand/float64(x.cpu.Ready)/cmp.Or(x.requests[schemas.CPU], math.NaN())
 	}
+}
+
+func unknownHour() []float64 { return slices.Repeat([]float64{math.NaN()}, recentMinutes) }
+
+func (r *recent) hourOf(id schemas.ComponentID) *hour {
+	if r.of[id] == nil {
+		r.of[id] = &hour{total: unknownHour(), perPod: unknownHour(), load: unknownHour()}
+	}
+	return r.of[id]
+}
+
+// RecentMetric is [Sampler.Recent] for the metric of the component's autoscaler, if it has a name.
+func (s *Sampler) RecentMetric(id schemas.ComponentID, name string) []float64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if h := s.recent.of[id]; h != nil && h.metric == name {
+		return slices.Clone(h.load)
+	}
+	return nil
 }
 
 // Recent returns the CPU usage of a component in the last hour, with one reading a minute, and the time

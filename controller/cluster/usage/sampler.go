@@ -392,7 +392,7 @@ func (s *Sampler) bucket(start time.Time) []schemas.Sample {
 		t := b.components[id]
 		x := schemas.Sample{Component: id, Start: start}
 		x.CPU, x.Memory = t.usage[schemas.CPU].usage(), t.usage[schemas.Memory].usage()
-		for _, r := range schemas.PodResources() {
+		for _, r := range schemas.Resources() {
 			if u := t.usage[r]; u != nil {
 				if x.Minutes == nil {
 					x.Minutes = map[schemas.Resource]schemas.Readings{}

@@ -1,0 +1,48 @@
+package controller
+
+import (
+	"context"
+	"time"
+
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// MetricUsage is an optional interface for a [Usage]. With it, live floors follow the metrics of autoscalers.
+type MetricUsage interface {
+	// RecentMetric is [Usage.Recent] for the metric with a name.
+	RecentMetric(id schemas.ComponentID, name string) []float64
+}
+
+// Loads runs the queries of policies for live floors.
+type Loads interface {
+	// RecentLoads is [Usage.Recent] for the query of each component, up to a time. It takes a few
+	// seconds at most. A component whose query fails has no readings.
+	RecentLoads(ctx context.Context, queries map[schemas.ComponentID]string, at time.Time) map[schemas.ComponentID][]float64
+}
+
+// followed returns the source of the readings that the live floors of decisions follow.
+func (c *Controller) followed(ctx context.Context, decisions map[schemas.ComponentID]*schemas.Decision, now time.Time) func(*schemas.Decision) ([]float64, time.Time) {
+	queries := map[schemas.ComponentID]string{}
+	for id, d := range decisions {
+		if c.config.Loads != nil && d.Live != nil && d.Policy.Load != "" && now.Before(d.Expires) {
+			queries[id] = d.Policy.Load
+		}
+	}
+	var answers map[schemas.ComponentID][]float64
+	if len(queries) > 0 {
+		answers = c.config.Loads.RecentLoads(ctx, queries, now.Truncate(time.Minute))
+	}
+	return func(d *schemas.Decision) ([]float64, time.Time) {
+		if queries[d.Component] != "" {
+			return answers[d.Component], now.Truncate(time.Minute)
+		}
+		cpu, at := c.config.Usage.Recent(d.Component)
+		switch metrics, ok := c.config.Usage.(MetricUsage); {
+		case d.Live.Metric == "":
+			return cpu, at
+		case ok:
+			return metrics.RecentMetric(d.Component, d.Live.Metric), at
+		}
+		return nil, at
+	}
+}
