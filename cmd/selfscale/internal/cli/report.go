@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -38,6 +39,10 @@ type UsageOptions struct {
 	// Autoscaler describes the autoscaler of the components of a file. Fields that are nil are
 	// not known.
 	Autoscaler schemas.Settings
+	// Triggers are its targets for the load of the file.
+	Triggers schemas.Triggers
+	// Load has the settings about the load of all workloads.
+	Load schemas.Settings
 }
 
 // register adds the flags. The function that it returns checks them.
@@ -64,6 +69,7 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 	flags.Int32Var(&cpuPercent, "cpu-percent", 0, "target CPU utilization of that HPA, in percent of the request (default 70)")
 	flags.DurationVar(&leadTime, "lead-time", 0, "time that their pods need from creation to Ready (default 2m)")
 	capacity := flags.Int32("peak-percent", 0, "capacity of a pod: the highest CPU usage at which it serves well, in percent of its request (default: from its HPA's target and its limit)")
+	checkLoad := o.registerLoad(cmd)
 	return func() error {
 		server := o.Prometheus.Server
 		switch {
@@ -103,7 +109,7 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 		if a.MinReplicas != nil && a.MaxReplicas != nil && *a.MaxReplicas < *a.MinReplicas {
 			return usagef(cmd, "--max must be at least --min (%d), but is %d", *a.MinReplicas, *a.MaxReplicas)
 		}
-		return nil
+		return checkLoad()
 	}
 }
 
@@ -113,14 +119,15 @@ type ReportOptions struct {
 	// Protection is the price of a minute with too few pods, as in a policy.
 	Protection string
 	Prices     Prices
-	Output     string // TableOutput, CSVOutput or JSONOutput
+	GPUs       float64 // of a pod, where the source does not know them
+	Output     string  // TableOutput, CSVOutput or JSONOutput
 	// Out is the file of a page with charts, or "". Write is a folder for policies and patches, or
 	// "".
 	Out, Write string
 }
 
 // Prices are those of what a pod requests for an hour. 0 means that a price is not known.
-type Prices struct{ CoreHour, GiBHour float64 }
+type Prices struct{ CoreHour, GiBHour, GPUHour float64 }
 
 // reportForms are the forms of the answer.
 var reportForms = []string{TableOutput, CSVOutput, JSONOutput}
@@ -140,8 +147,8 @@ installation and changes nothing.
 The first week of the usage is only learned from. Each later day is judged with what the
 week before it had shown, so that no setting is judged by the days that it comes from.
 
-A minute is bad if the pods that are Ready request less than the demand. Without prices,
-the cost is in replica-hours: the hours of all pods together.
+A minute is bad if the Ready pods serve less than the demand, or if work waits too long.
+Without prices, the cost is in replica-hours: the hours of all pods together.
 
 ` + fileHelp,
 		Example: `  # the workloads of kubectl's cluster, with the usage that its Prometheus knows
@@ -166,6 +173,12 @@ the cost is in replica-hours: the hours of all pods together.
 			if o.Prices.CoreHour < 0 || o.Prices.GiBHour < 0 {
 				return usagef(cmd, "--price-core-hour and --price-gib-hour must not be negative")
 			}
+			if v := o.Prices.GPUHour; !(v >= 0 && o.GPUs >= 0) || math.IsInf(v+o.GPUs, 0) {
+				return usagef(cmd, "--price-gpu-hour and --gpu-request must be numbers from 0 on, but are %v and %v", v, o.GPUs)
+			}
+			if o.Prices.GPUHour > 0 && o.History+o.Store != "" && !cmd.Flags().Changed("gpu-request") {
+				return usagef(cmd, "--price-gpu-hour must be given together with --gpu-request: a file and a store do not know the GPUs")
+			}
 			if err := checkProtection(cmd, o.Protection); err != nil {
 				return err
 			}
@@ -179,9 +192,11 @@ the cost is in replica-hours: the hours of all pods together.
 	flags := cmd.Flags()
 	registerOutput(cmd, &o.Output, reportForms)
 	flags.StringVar(&o.Out, "out", "", "`file` for a page with charts, to open in a browser and to pass on, such as report.html")
-	flags.StringVar(&o.Write, "write", "", "`folder` for the advice as ScalingPolicies, and as patches for the HPAs")
+	flags.StringVar(&o.Write, "write", "", "`folder` for the advice as ScalingPolicies, and as patches for the HPAs and for the sizes of pods")
 	flags.Float64Var(&o.Prices.CoreHour, "price-core-hour", 0, "`price` of a CPU core for an hour, in any currency")
 	flags.Float64Var(&o.Prices.GiBHour, "price-gib-hour", 0, "`price` of a GiB of memory for an hour")
+	flags.Float64Var(&o.Prices.GPUHour, "price-gpu-hour", 0, "`price` of a GPU for an hour")
+	flags.Float64Var(&o.GPUs, "gpu-request", 0, "`number` of GPUs that a pod of a file or of a store requests")
 	registerProtection(cmd, &o.Protection)
 	return cmd
 }

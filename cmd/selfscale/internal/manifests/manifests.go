@@ -2,6 +2,7 @@
 package manifests
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -18,6 +19,8 @@ import (
 type File struct {
 	all     *cluster.Autoscalers
 	skipped []error
+	// MetricKind is that of a policy.
+	MetricKind string
 }
 
 // Read reads a file. Without a name, it returns nil.
@@ -35,7 +38,7 @@ func Read(name string) (*File, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", name, err)
 	case len(all.Targets()) > 0:
-		return &File{all, skipped}, nil
+		return &File{all: all, skipped: skipped}, nil
 	case len(skipped) > 0:
 		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: %w", name, skipped[0])
 	}
@@ -88,13 +91,13 @@ func (f *File) Match(components []history.Summary) (found map[schemas.ComponentI
 			list("Without an HPA, because it fits several components", id.String())
 			continue
 		}
-		a := &Autoscaler{f.all.Describe(targets[0], c.Requests), placed(targets[0], id)}
+		a := &Autoscaler{f.all.DescribeAs(targets[0], c.Requests, f.MetricKind), placed(targets[0], id)}
 		a.CPULimit, found[id] = c.CPULimit, a
 		if a.Container != "" {
 			list("The target is for one container, so that usage and requests must be of that alone (--file-label container=NAME)", fmt.Sprintf("%s (%s)", id, cluster.Printable(a.Container)))
 		}
-		if a.Left != "" {
-			list("The usage does not show all that the HPA does", fmt.Sprintf("%s (%s)", id, a.Left))
+		if left := a.Left; left != "" || a.Triggers != nil && !c.Load {
+			list("The usage does not show all that the HPA does", fmt.Sprintf("%s (%s)", id, cmp.Or(left, "it also scales on "+a.MetricName())))
 		}
 		if a.Keeper != "" {
 			list("An operator takes changes to the HPA back", fmt.Sprintf("%s (%s)", id, a.Keeper))

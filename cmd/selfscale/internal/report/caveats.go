@@ -24,6 +24,9 @@ func (w *Workload) verdict() string {
 	if w.misses() {
 		return fmt.Sprintf("%s (doubtful: the replay matches %d %%)", w.Advice.Text, *w.Match)
 	}
+	if w.Size != nil {
+		return strings.Replace(w.Advice.Text, "leave it", "no floors", 1) + "; resize it, see below"
+	}
 	return w.Advice.Text
 }
 
@@ -73,7 +76,7 @@ func (r *Report) caveats() []string {
 		}
 		notes = append(notes, fmt.Sprintf("%s is taken to serve %s.", pod, capacity))
 	}
-	if len(notes) > 0 && r.Workloads[0].of.capacity == nil {
+	if len(notes) > 0 && r.Workloads[0].of.capacity == nil && slices.ContainsFunc(r.Workloads, func(w Workload) bool { return w.CapacityPercent > 0 }) {
 		notes[len(notes)-1] += " --peak-percent states a capacity."
 	}
 	if len(limited) > 0 {

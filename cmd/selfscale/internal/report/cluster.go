@@ -47,6 +47,7 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 	// What the source would log is in the notes.
 	options := prometheus.Options{
 		Scope: scope, HTTP: server.HTTP, Labels: o.Prometheus.Labels, Log: slog.New(slog.DiscardHandler), WithoutMemory: true, WithoutRequests: true, Estimate: true,
+		Starts: true, Allowed: prometheus.Allowed{"*/*"}, // the login is the user's own
 		Names: func(context.Context) (*cluster.Names, error) { return found.names(), nil },
 	}
 	source, err := prometheus.New(server.URL, nil, options)
@@ -62,7 +63,10 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 	if len(in.Workloads) == 0 {
 		return nil, schemas.Errorf(schemas.CodeNotFound, "there is no workload with a HorizontalPodAutoscaler in %s", cmp.Or(strings.Join(o.Namespaces, ", "), "the cluster"))
 	}
-	if err := found.complete(ctx, source, now); err != nil {
+	if err := found.complete(ctx, source, now, *cmp.Or(o.Load.MetricKind, new(string))); err != nil {
+		return nil, err
+	}
+	if err := in.state(o.Load); err != nil {
 		return nil, err
 	}
 	findings := source.Findings()
@@ -78,6 +82,7 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 	if err := in.trim(ctx, source); err != nil {
 		return nil, err
 	}
+	in.measure(ctx, source, o.Anew)
 	in.explain(o.Days)
 	return in, nil
 }
@@ -92,7 +97,8 @@ type scaled struct {
 
 // scaledBy gives a workload its autoscaler.
 func (w *workload) scaledBy(d *cluster.Description) {
-	w.Autoscaler, w.MinReplicas, w.MaxReplicas = d.Kind+"/"+d.Name, max(1, d.MinReplicas), d.MaxReplicas
+	w.triggered(&d.Setup)
+	w.scaler, w.Autoscaler, w.MaxReplicas = d, d.Kind+"/"+d.Name, d.MaxReplicas
 	w.Targets, w.Container, w.CPUField, w.Left = d.Utilization, d.Container, d.CPUField, cmp.Or(w.Left, d.Left)
 	var err error
 	if w.Behavior, err = replay.ParseBehavior(d.Behavior, hpa.DefaultConfig()); err != nil {
@@ -112,15 +118,20 @@ func (s *scaled) names() *cluster.Names {
 		ids[ref] = w.ID
 	}
 	names := cluster.NewNames(ids)
+	names.Metrics = map[schemas.ComponentID]*cluster.Metrics{}
 	for ref, w := range s.workloads {
-		names.Workloads[w.ID] = cluster.Named{Ref: ref, Setup: &schemas.Setup{CPULimit: w.CPULimit}, Requests: w.Requests, CPULimit: w.CPULimit, Container: w.Container}
+		d := cmp.Or(w.scaler, &cluster.Description{})
+		if d.Metrics != nil {
+			names.Metrics[w.ID] = d.Metrics
+		}
+		names.Workloads[w.ID] = cluster.Named{Ref: ref, Setup: &schemas.Setup{CPULimit: w.CPULimit}, Requests: w.Requests, CPULimit: w.CPULimit, Container: w.Container, Stated: w.policy(), Queue: d.Queue}
 	}
 	return names
 }
 
 // complete describes the workloads. It asks Prometheus for requests that the API server has not
 // told, such as those of a LimitRange or of one container.
-func (s *scaled) complete(ctx context.Context, source *prometheus.Source, now time.Time) (err error) {
+func (s *scaled) complete(ctx context.Context, source *prometheus.Source, now time.Time, metricKind string) (err error) {
 	var sizes map[schemas.ComponentID]prometheus.Size
 	lacking := false
 	for ref, w := range s.workloads {
@@ -137,8 +148,8 @@ func (s *scaled) complete(ctx context.Context, source *prometheus.Source, now ti
 		for r, v := range sizes[w.ID].Requests {
 			w.Requests[r] = cmp.Or(w.Requests[r], v)
 		}
-		w.CPULimit = cmp.Or(w.CPULimit, sizes[w.ID].CPULimit)
-		if w.scaledBy(s.scalers.Describe(ref, w.Requests)); s.unordered && len(w.Targets) > 1 {
+		w.ref, w.CPULimit = ref, cmp.Or(w.CPULimit, sizes[w.ID].CPULimit)
+		if w.scaledBy(s.scalers.DescribeAs(ref, w.Requests, metricKind)); s.unordered && len(w.Targets) > 1 {
 			w.CPUField = ""
 		}
 	}
@@ -151,7 +162,7 @@ func (in *input) explain(days int) {
 		in.Notes = append(in.Notes, fmt.Sprintf("The usage begins on %s, which leaves %d of %d days: the workloads are new, or the retention of the server is that short.", in.From.Format(time.DateOnly), read, days))
 	}
 	for _, w := range in.Workloads {
-		if slices.Contains(w.Replicas, 0) && w.Left == "" {
+		if slices.Contains(w.Replicas, 0) && w.MinReplicas > 0 && w.Left == "" {
 			in.Notes = append(in.Notes, fmt.Sprintf("%s is scaled to 0 at times. All columns count its minReplicas then, so that it has cost less than they show.", w.label()))
 		}
 		if w.Container != "" && w.Left == "" {
@@ -378,8 +389,10 @@ func (in *input) read(ctx context.Context, source *prometheus.Source, anew bool,
 func (in *input) trim(ctx context.Context, source *prometheus.Source) error {
 	first := -1
 	for _, w := range in.Workloads {
-		if i := slices.IndexFunc(w.CPU, func(v float32) bool { return v > 0 }); i >= 0 && (first < 0 || i < first) {
-			first = i
+		for _, usage := range [][]float32{w.CPU, w.Load} {
+			if i := slices.IndexFunc(usage, func(v float32) bool { return v > 0 }); i >= 0 && (first < 0 || i < first) {
+				first = i
+			}
 		}
 	}
 	if first < 0 {

@@ -70,7 +70,7 @@ func server(t *testing.T, queries *atomic.Int32) string {
 			return int64(v)
 		}
 		cpu := strings.Contains(query, "round(irate(")
-		if strings.Contains(query, "container_memory") {
+		if strings.Contains(query, "container_memory") && number("start") != number("end") { // only its peak counts
 			t.Errorf("asked for %s", query)
 		}
 		if !cpu && !strings.Contains(query, "kube_pod_status_") && !strings.Contains(query, "kube_pod_owner") && !strings.Contains(query, "resource_requests") {
@@ -97,7 +97,10 @@ func server(t *testing.T, queries *atomic.Int32) string {
 }
 
 // The numbers of queries for the first hour, which has those for the owners of pods, and for a day.
-const anHour, aDay = 12, 10
+const anHour, aDay = 13, 11
+
+// ofContainers is the number of queries for the sizes of pods.
+const ofContainers = 14 * 5
 
 // clusters are those of a server whose pods have the label cluster.
 const clusters = `{"metric":{"cluster":"eu-1"},"value":[0,"7"]}`
@@ -146,7 +149,7 @@ func TestAClusterIsReportedOnWithoutWritingToIt(t *testing.T) {
 		}
 	}
 	// An hour, 13 days, and the last 23 hours.
-	const asked = anHour + 14*aDay
+	const asked = anHour + 14*aDay + ofContainers
 	if n := queries.Load(); n != asked {
 		t.Errorf("Prometheus was asked %d times, want %d", n, asked)
 	}
@@ -219,7 +222,7 @@ func TestAnInterruptedReportGoesOn(t *testing.T) {
 	}
 	// Six days and an hour had been read: an hour, seven days, and the last 23 hours are left. A query
 	// of the interrupted report may still have been on its way.
-	if n := queries.Load() - before; n < anHour+8*aDay || n > 2+anHour+8*aDay {
+	if n := queries.Load() - before - ofContainers; n < anHour+8*aDay || n > 2+anHour+8*aDay {
 		t.Errorf("asked %d times after the interruption, want only for the rest", n)
 	}
 }

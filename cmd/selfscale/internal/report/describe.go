@@ -13,12 +13,12 @@ import (
 
 // describe returns the workload for a replay, or says why there can be none.
 func (w *workload) describe(start time.Time) (*savings.Workload, error) {
-	policy := schemas.DefaultPolicy()
+	policy := w.policy()
 	(&schemas.Settings{PeakUtilization: w.capacity}).Overlay(&policy)
-	usage := replay.Usage{Start: start, CPU: widen(w.CPU), Memory: widen(w.Memory), Pods: widen(w.Replicas), Ready: widen(w.Ready)}
+	usage := replay.Usage{Start: start, CPU: widen(w.CPU), Memory: widen(w.Memory), Pods: widen(w.Replicas), Ready: widen(w.Ready), Load: widen(w.Load), Backlog: widen(w.Backlog)}
 	described, err := replay.Describe(&schemas.Setup{
 		MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, Requests: w.Requests, CPULimit: w.CPULimit, Utilization: w.Targets,
-		Behavior: replay.SpellBehavior(w.Behavior), StartUp: schemas.Duration(w.LeadTime),
+		Behavior: replay.SpellBehavior(w.Behavior), StartUp: schemas.Duration(w.LeadTime), Triggers: w.Triggers,
 	}, policy, usage)
 	if err != nil {
 		return nil, err
@@ -26,7 +26,7 @@ func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 	if w.Capped {
 		uncap(described.Demand[schemas.CPU].Values, usage.Pods, w.CPULimit, described.StartUp)
 	}
-	return &savings.Workload{Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Live: !strings.HasPrefix(w.Autoscaler, "ScaledObject/")}, nil
+	return &savings.Workload{Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Live: described.Load() != schemas.CPU || !strings.HasPrefix(w.Autoscaler, "ScaledObject/")}, nil
 }
 
 // replayed returns a workload that has passed its check, for a replay.

@@ -25,7 +25,10 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 	reading := c.Progress.Stage("reading "+o.History, 0)
 	defer reading.Done()
 	options := o.File
-	options.Step = time.Minute
+	options.Step, options.Load = time.Minute, hpas != nil || o.Triggers != schemas.Triggers{} || o.Load.LoadPerPod != nil
+	if hpas != nil && o.Load.MetricKind != nil {
+		hpas.MetricKind = *o.Load.MetricKind
+	}
 	file, err := history.Read(ctx, o.History, options)
 	if err != nil {
 		return nil, err
@@ -46,9 +49,9 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 	}
 	all := map[schemas.ComponentID]*workload{}
 	for _, x := range components {
-		w := &workload{ID: x.Component, Name: x.Component.String(), Requests: x.Requests}
+		w := &workload{ID: x.Component, Name: x.Component.String(), Requests: x.Requests, Stated: o.Load, footprint: wholePods(x)}
 		if a := autoscalers[w.ID]; a != nil {
-			w.Namespace, w.Name = a.Workload.Namespace, a.Workload.Name
+			w.Namespace, w.Name, w.ref = a.Workload.Namespace, a.Workload.Name, a.Workload
 			w.scaledBy(a.Description)
 		}
 		// A few rows must not take the memory of weeks.
@@ -58,7 +61,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 			w.Left = "the file has less than a day of it"
 		}
 	}
-	if len(all) == 0 && slices.ContainsFunc(components, func(x history.Summary) bool { return x.CPU }) {
+	if len(all) == 0 && slices.ContainsFunc(components, func(x history.Summary) bool { return x.CPU || x.Load }) {
 		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: the usage of a component must cover at least 3 whole days, but none has the rows of one, from %s to %s",
 			in.Source, file.From.Format(time.DateOnly), file.To.Format(time.DateOnly))
 	}
@@ -75,17 +78,20 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 	if err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(in.Workloads, func(w *workload) bool { return w.CPU != nil }) {
+	if !slices.ContainsFunc(in.Workloads, func(w *workload) bool { return w.CPU != nil || w.Load != nil }) {
+		if slices.ContainsFunc(components, func(x history.Summary) bool { return x.Load }) {
+			return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: its load must have a target, but has none: name it with --load-target, --queue-target or --hpa", in.Source)
+		}
 		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: must have the CPU usage, but has none", in.Source)
 	}
 	requested := false
 	for _, w := range in.Workloads {
 		if w.Autoscaler == "" {
-			w.assume(&o.Autoscaler)
+			w.assume(&o.Autoscaler, o.Triggers)
 		} else {
 			w.LeadTime = time.Duration(*cmp.Or(o.Autoscaler.LeadTime, new(schemas.Duration)))
 		}
-		if w.Requests[schemas.CPU] > 0 {
+		if w.Requests[schemas.CPU] > 0 || w.Triggers != nil && w.Targets[schemas.CPU] == 0 {
 			requested = true
 		} else {
 			w.Left = "the file has no CPU request of its pods, which --cpu-request names"
@@ -106,20 +112,27 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 // assumed is the note on autoscalers that are not known.
 const assumed = "Each component is replayed with the one that the table shows; --min, --max and --cpu-percent set another one."
 
-// assume gives the workload an autoscaler for CPU. What is not set follows from the usage: the
+// assume gives the workload an autoscaler for its load, or else for CPU. What is not set follows from the usage: the
 // fewest replicas that there were, and as many as the busiest minute needs.
-func (w *workload) assume(s *schemas.Settings) {
+func (w *workload) assume(s *schemas.Settings, t schemas.Triggers) {
 	standard := schemas.DefaultPolicy()
 	target := standard.CPUUtilization
 	if s.CPUUtilization != nil {
 		target = float64(*s.CPUUtilization) / 100
 	}
 	w.Targets = map[schemas.Resource]float64{schemas.CPU: target}
+	usage, each := w.CPU, w.Requests[schemas.CPU]*target
+	if t.Target = cmp.Or(t.Target, w.Requests[schemas.Custom]); w.Load != nil && t != (schemas.Triggers{}) {
+		p := w.policy()
+		if w.Triggers, usage, each = &t, w.Load, cmp.Or(t.Target, p.Serves(0)*target); s.CPUUtilization == nil {
+			w.Targets = nil
+		}
+	}
 	if s.LeadTime != nil {
 		w.LeadTime = time.Duration(*s.LeadTime)
 	}
 	highest, fewest, most := 0., int32(schemas.MaxReplicas), standard.MaxReplicas
-	for _, v := range w.CPU {
+	for _, v := range usage {
 		highest = max(highest, zero(v))
 	}
 	for _, v := range w.Replicas {
@@ -130,8 +143,8 @@ func (w *workload) assume(s *schemas.Settings) {
 	if fewest == schemas.MaxReplicas {
 		fewest = standard.MinReplicas
 	}
-	if request := w.Requests[schemas.CPU]; request > 0 {
-		most = max(most, replicas.Ceil(highest, request*target))
+	if each > 0 {
+		most = max(most, replicas.Ceil(highest, each))
 	}
 	if w.MinReplicas = fewest; s.MinReplicas != nil {
 		w.MinReplicas = *s.MinReplicas

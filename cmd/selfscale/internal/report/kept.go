@@ -1,9 +1,12 @@
 package report
 
 import (
+	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/gob"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -14,6 +17,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
+	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // kept is a folder with the usage that was read from a server, one file for each day. A report
@@ -26,17 +30,17 @@ const maxAge = 100 * day
 
 // keptDay has the [workload.series] of all workloads on a day, and what was found about them.
 type keptDay struct {
-	Series   [][4][]float32
+	Series   [][7][]float32
 	Findings prometheus.Findings
 }
 
 // series returns all values by the minute.
-func (w *workload) series() [4]*[]float32 {
-	return [...]*[]float32{&w.CPU, &w.Memory, &w.Replicas, &w.Ready}
+func (w *workload) series() [7]*[]float32 {
+	return [...]*[]float32{&w.CPU, &w.Memory, &w.Replicas, &w.Ready, &w.Load, &w.Backlog, &w.StartCPU}
 }
 
 // keptForm changes with the content of the files, so that older ones are read again from the server.
-const keptForm = 2
+const keptForm = 3
 
 // keptOf returns the folder for the workloads of an input.
 func keptOf(in *input) kept {
@@ -47,7 +51,7 @@ func keptOf(in *input) kept {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%d %q\n", keptForm, in.Origin)
 	for _, w := range in.Workloads {
-		fmt.Fprintln(sum, w.ID, w.wantsMemory(), w.Container)
+		fmt.Fprintln(sum, w.ID, w.wantsMemory(), w.Container, w.policy().Load, w.Triggers)
 	}
 	return kept(filepath.Join(root, "selfscale", "report", hex.EncodeToString(sum.Sum(nil))[:16]))
 }
@@ -87,12 +91,15 @@ func (k kept) save(in *input, at time.Time, findings prometheus.Findings) {
 		return
 	}
 	first := int(at.Sub(in.From) / time.Minute)
-	d, known := keptDay{make([][4][]float32, len(in.Workloads)), findings}, false
+	d, known := keptDay{make([][7][]float32, len(in.Workloads)), findings}, false
 	for i, w := range in.Workloads {
 		for k, values := range w.series() {
 			if *values != nil {
 				d.Series[i][k] = (*values)[first : first+int(day/time.Minute)]
 			}
+		}
+		if w.problem != "" {
+			return // the next report tries its query again
 		}
 		known = known || slices.ContainsFunc(d.Series[i][0], func(v float32) bool { return v == v }) // not NaN
 	}
@@ -100,6 +107,21 @@ func (k kept) save(in *input, at time.Time, findings prometheus.Findings) {
 		return
 	}
 	_ = output.File("usage", k.file(at), func(w io.Writer) error { return gob.NewEncoder(w).Encode(d) })
+}
+
+// containers is [prometheus.Source.Containers] for the days of an input. The answer for the same days is kept.
+func (k kept) containers(ctx context.Context, source *prometheus.Source, in *input, anew bool) (all map[schemas.ComponentID]map[string]*prometheus.Container, err error) {
+	name := kept(fmt.Sprintf("%s-containers-%d", k, in.To.Sub(in.From)/day)).file(in.From)
+	if data, err := os.ReadFile(name); err == nil && !anew && gob.NewDecoder(bytes.NewReader(data)).Decode(&all) == nil {
+		return all, nil
+	}
+	if all, err = source.Containers(ctx, in.From, in.To); err == nil && source.Lacking() != "" {
+		return nil, errors.New("the answers of the server may lack a peak")
+	}
+	if err == nil && k != "" && os.MkdirAll(filepath.Dir(name), 0o700) == nil {
+		_ = output.File("containers", name, func(w io.Writer) error { return gob.NewEncoder(w).Encode(all) }) // as for the usage
+	}
+	return all, err
 }
 
 // tidy removes the files of days that no report reads any more.

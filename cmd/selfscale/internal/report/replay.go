@@ -163,7 +163,7 @@ func waysOf(o *cli.ReplayOptions) []tried {
 	}
 	return append(out,
 		tried{"HPA with a target 20 points lower", func(w *workload) (savings.Way, error) {
-			return savings.Way{Target: max(.1, w.Targets[schemas.CPU]-.2)}, nil
+			return savings.Way{Target: max(.1, w.replayed(time.Time{}).Target()-.2)}, nil
 		}},
 		tried{"HPA that scales down after 15 minutes", always(savings.Way{Stabilization: 15 * time.Minute})},
 		tried{"HPA that scales down after 30 minutes", always(savings.Way{Stabilization: 30 * time.Minute})},
@@ -178,7 +178,7 @@ func waysOf(o *cli.ReplayOptions) []tried {
 // the best one.
 func wayOf(p *cli.TriedPolicy, w *workload) (savings.Way, error) {
 	base := schemas.DefaultPolicy()
-	base.MinReplicas, base.MaxReplicas, base.CPUUtilization = w.MinReplicas, w.MaxReplicas, w.Targets[schemas.CPU]
+	base.MinReplicas, base.MaxReplicas, base.CPUUtilization = w.MinReplicas, w.MaxReplicas, cmp.Or(w.Targets[schemas.CPU], base.CPUUtilization)
 	base.LeadTime = cmp.Or(w.LeadTime, base.LeadTime)
 	policy, err := p.Policy(w.ID.Component, base)
 	if err != nil {
@@ -187,6 +187,9 @@ func wayOf(p *cli.TriedPolicy, w *workload) (savings.Way, error) {
 	out := savings.Way{
 		MinReplicas: policy.MinReplicas, MaxReplicas: policy.MaxReplicas, Target: policy.CPUUtilization, LeadTime: policy.LeadTime,
 		Floors: savings.Forecast, Price: tuning.PriceOf(policy.Protection), Policy: &policy,
+	}
+	if w.Load != nil && w.Triggers != nil {
+		out.Target = 0 // a policy has none for a load
 	}
 	if policy.QuantileFrom == schemas.FromPolicy {
 		out.Quantile = policy.Quantile

@@ -31,6 +31,9 @@ func Run(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 	if err != nil {
 		return err
 	}
+	if o.Prices.GPUHour > 0 && in.unmeasured != nil {
+		return fmt.Errorf("--price-gpu-hour needs the requests of containers: %w", in.unmeasured)
+	}
 	r, err := judge(ctx, in, &o, c)
 	if err != nil {
 		return err
@@ -90,6 +93,8 @@ type Report struct {
 	Priced    bool       `json:"priced"`
 	Total     Outcomes   `json:"total"`
 	Workloads []Workload `json:"workloads"`
+	// Sizes is what the advice on the size of pods saves, apart from the total.
+	Sizes *Saved `json:"sizes,omitempty"`
 	// Notes say what is assumed.
 	Notes []string `json:"notes"`
 }
@@ -131,6 +136,8 @@ type Workload struct {
 	Days int `json:"days"`
 	Outcomes
 	Advice Advice `json:"advice"`
+	Load   *Load  `json:"load,omitempty"`
+	Size   *Size  `json:"size,omitempty"`
 	// Match is the share of minutes, in percent, in which the replay has as many replicas as
 	// there really were: one more or less, or a tenth. It is absent if that is not known.
 	Match *int `json:"match,omitempty"`
@@ -147,6 +154,8 @@ type Advice struct {
 	SelfScaling bool  `json:"selfScaling"`
 	CPUPercent  int   `json:"cpuPercent,omitempty"`
 	MinReplicas int32 `json:"minReplicas,omitempty"`
+	// LoadTarget is the target for a load other than CPU, for each pod.
+	LoadTarget float64 `json:"loadTarget,omitempty"`
 	// StabilizationSeconds is the stabilization window for scaling down.
 	StabilizationSeconds int32 `json:"stabilizationSeconds,omitempty"`
 	// Apply says that self-scaling should set target and window, and give them back with its floors.
@@ -223,7 +232,7 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 			cmp.Compare(b.Today.ReplicaHours, a.Today.ReplicaHours), cmp.Compare(a.of.label(), b.of.label()),
 		)
 	})
-	r.Notes = append(r.Notes, r.caveats()...)
+	r.Notes = append(append(r.sizes(), r.Notes...), r.caveats()...)
 	return r, nil
 }
 
@@ -255,13 +264,27 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	if err != nil {
 		return out, schemas.Errorf(schemas.CodeOf(err), "replay %s: %w", w.label(), err)
 	}
-	w.CPU, w.Memory, w.Replicas, w.Ready = nil, nil, nil, nil // there may be a thousand workloads
+	if w.main == "" {
+		w.gpus = o.GPUs
+	}
+	if out.Size, err = w.size(described, from, in.To, o.Prices); err != nil {
+		return out, fmt.Errorf("replay other sizes of %s: %w", w.label(), err)
+	}
+	if described.Load() == schemas.Custom {
+		out.carry(described)
+	}
+	for _, values := range w.series() {
+		*values = nil // there may be a thousand workloads
+	}
 	out.saving, out.Days = s, s.Days
 	price := podPrice(w, o.Prices)
 	out.Outcomes = Outcomes{outcome(&s.Today, price), outcome(&s.Floors, price), outcome(&s.Advised, price), outcome(&s.Tuned, price)}
 	out.Advice = Advice{
 		Text: s.Advice.Text, SelfScaling: s.Advice.Floors, CPUPercent: int(100*s.Advice.Target + .5), MinReplicas: s.Advice.MinReplicas,
 		StabilizationSeconds: int32(s.Advice.Stabilization / time.Second), Apply: s.Advice.Apply, Skipped: s.Days == 0,
+	}
+	if out.Load != nil {
+		out.Advice.CPUPercent, out.Advice.LoadTarget = 0, s.Advice.Target*out.Load.PerPod
 	}
 	if m := s.Match; m.Compared > 0 {
 		share := 100 * m.Near / m.Compared
@@ -272,7 +295,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 
 // podPrice returns the price of a pod for an hour.
 func podPrice(w *workload, p cli.Prices) float64 {
-	return w.Requests[schemas.CPU]*p.CoreHour + w.Requests[schemas.Memory]/(1<<30)*p.GiBHour
+	return w.Requests[schemas.CPU]*p.CoreHour + w.Requests[schemas.Memory]/(1<<30)*p.GiBHour + w.gpus*p.GPUHour
 }
 
 func outcome(t *replay.Totals, price float64) Outcome {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,8 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/client"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
+	"github.com/self-scaling/self-scaling/store/forecasts"
+	"github.com/self-scaling/self-scaling/store/history"
 	"github.com/self-scaling/self-scaling/store/samples"
 )
 
@@ -52,9 +55,17 @@ func fromStore(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input,
 	if len(o.Namespaces) > 0 {
 		ids = slices.DeleteFunc(ids, func(id schemas.ComponentID) bool { return !slices.Contains(o.Namespaces, id.Namespace) })
 	}
+	decided, _, err := forecasts.LatestDecisions(ctx, store.Store)
+	if err != nil {
+		return nil, fmt.Errorf("store %s: %w", o.Store, err)
+	}
+	policies := map[schemas.ComponentID]*schemas.Policy{}
+	for _, d := range decided.Decisions {
+		policies[d.Component] = &d.Policy
+	}
 	var missing lack
 	for some := range slices.Chunk(ids, inMemory) {
-		if err := in.stored(ctx, snapshot, some, &o.Autoscaler, &missing); err != nil {
+		if err := in.stored(ctx, snapshot, some, o, policies, &missing); err != nil {
 			return nil, fmt.Errorf("store %s: %w", o.Store, err)
 		}
 	}
@@ -71,7 +82,7 @@ func fromStore(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input,
 type lack struct{ autoscalers, minutes bool }
 
 // stored adds components of a store.
-func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schemas.ComponentID, assumed *schemas.Settings, missing *lack) error {
+func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schemas.ComponentID, o *cli.UsageOptions, policies map[schemas.ComponentID]*schemas.Policy, missing *lack) error {
 	histories, err := from.Histories(ctx, ids, in.From, in.To)
 	if err != nil {
 		return err
@@ -100,13 +111,20 @@ func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schem
 			readings = minutes[k]
 		}
 		in.fill(&w.CPU, h.Series[schemas.CPU], readings.CPU, missing)
+		in.fill(&w.Load, h.Series[schemas.Custom], readings.Load, missing)
+		for i, v := range readings.Backlog {
+			in.known(&w.Backlog)[i] = float32(v)
+		}
+		w.stored(h, o.Load, policies[id])
+		w.footprint = wholePods(history.Summary{Requests: h.Requests, CPULimit: cmp.Or(setup, &schemas.Setup{}).CPULimit})
 		if setup == nil || len(setup.Utilization) == 0 && !setup.Others {
-			w.assume(assumed)
+			w.assume(&o.Autoscaler, schemas.Triggers{})
 			missing.autoscalers = true
 			continue
 		}
-		w.MinReplicas, w.MaxReplicas, w.Targets, w.LeadTime = max(1, setup.MinReplicas), setup.MaxReplicas, setup.Utilization, time.Duration(setup.StartUp)
-		if w.CPULimit = setup.CPULimit; setup.Others {
+		w.triggered(setup)
+		w.MaxReplicas, w.Targets, w.LeadTime = setup.MaxReplicas, setup.Utilization, time.Duration(setup.StartUp)
+		if w.CPULimit = setup.CPULimit; setup.Others && setup.Triggers == nil {
 			w.Left = "it also scales on other metrics"
 		}
 		if w.Behavior, err = replay.ParseBehavior(setup.Behavior, hpa.DefaultConfig()); err != nil {

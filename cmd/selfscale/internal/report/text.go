@@ -181,7 +181,7 @@ func (r *Report) writeCSV(w io.Writer) error {
 	for _, of := range []string{"today", "self_scaling", "advised", "tuned_hpa"} {
 		header = append(header, of+"_bad_minutes", of+"_replica_hours", of+"_cost")
 	}
-	lines := [][]string{append(header, "match_percent", "advice", "capacity_percent", "today_pod_starts", "advised_pod_starts")}
+	lines := [][]string{append(header, "match_percent", "advice", "capacity_percent", "today_pod_starts", "advised_pod_starts", "size_advice", "size_saved_cores", "size_saved_gib", "size_saved_cost")}
 	percent := func(p *int) string {
 		if p == nil {
 			return ""
@@ -207,8 +207,13 @@ func (r *Report) writeCSV(w io.Writer) error {
 			}
 			line = append(line, cells...)
 		}
-		pods := make([]string, 3)
-		if x.Capacity != "" {
+		pods := make([]string, 7)
+		if s := x.Size; s != nil {
+			if pods[3], pods[4], pods[5] = s.Text, fmt.Sprintf("%.3f", s.Saved.Cores), fmt.Sprintf("%.3f", s.Saved.GiB); r.Priced {
+				pods[6] = fmt.Sprintf("%.2f", s.Saved.Money)
+			}
+		}
+		if x.CapacityPercent > 0 {
 			pods[0] = strconv.Itoa(x.CapacityPercent)
 		}
 		if !x.Advice.Skipped {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -24,6 +26,8 @@ type input struct {
 	Workloads []*workload
 	// Notes say what is assumed.
 	Notes []string
+	// unmeasured says why the containers of pods could not be read.
+	unmeasured error
 }
 
 // workload is a workload with its autoscaler and its usage.
@@ -51,11 +55,21 @@ type workload struct {
 	Capped   bool
 	// capacity is the capacity of a pod that the user states, in percent of its request, or nil.
 	capacity *int32
+	// Triggers are its other metrics, or nil. Stated is what the user says about their load.
+	Triggers *schemas.Triggers
+	Stated   schemas.Settings
+	problem  string // of its query
+	// scaler is the autoscaler, if it was read from an object, and ref its workload.
+	scaler *cluster.Description
+	ref    cluster.Ref
+	footprint
 	// Left explains why the workload cannot be replayed. It is otherwise "".
 	Left string
 	// CPU, Memory, Replicas and Ready have a value for each minute since the start of the input. NaN
 	// is unknown. They are nil where nothing is known.
 	CPU, Memory, Replicas, Ready []float32
+	// Load, Backlog and StartCPU are the same for those of [schemas.Sample].
+	Load, Backlog, StartCPU []float32
 }
 
 // label is the name in the table.
@@ -68,6 +82,12 @@ func (w *workload) settings() string {
 		if u, ok := w.Targets[r]; ok {
 			out += fmt.Sprintf(" at %.0f %% %s", 100*u, r)
 		}
+	}
+	if t := w.Triggers; t != nil && t.Target > 0 {
+		out += " at a load of " + replicas.Quantity(schemas.Custom, t.Target)
+	}
+	if t := w.Triggers; t != nil && t.Queue > 0 {
+		out += " at " + replicas.Quantity(schemas.Custom, t.Queue) + " waiting"
 	}
 	return out
 }
@@ -83,7 +103,7 @@ func (w *workload) check() {
 		return
 	}
 	if _, err := w.describe(time.Time{}); err != nil {
-		w.Left = err.Error()
+		w.Left = w.explained(err)
 	}
 }
 
@@ -94,7 +114,7 @@ func (w *workload) add(in *input, s *schemas.Sample, step time.Duration) {
 	for _, x := range []struct {
 		resource schemas.Resource
 		to       *[]float32
-	}{{schemas.CPU, &w.CPU}, {schemas.Memory, &w.Memory}} {
+	}{{schemas.CPU, &w.CPU}, {schemas.Memory, &w.Memory}, {schemas.Custom, &w.Load}} {
 		usage := s.Usage(x.resource)
 		if usage == nil || x.resource == schemas.Memory && !w.wantsMemory() {
 			continue
@@ -109,6 +129,12 @@ func (w *workload) add(in *input, s *schemas.Sample, step time.Duration) {
 			}
 		}
 	}
+	for i, v := range s.Backlog {
+		in.known(&w.Backlog)[first+i] = float32(v)
+	}
+	if s.StartCPU != nil {
+		in.known(&w.StartCPU)[first] = float32(*s.StartCPU)
+	}
 	if s.Replicas != nil {
 		in.known(&w.Replicas)[first+minutes-1] = float32(*s.Replicas)
 	}
@@ -116,7 +142,7 @@ func (w *workload) add(in *input, s *schemas.Sample, step time.Duration) {
 		w.CPULimit, w.Capped = *s.CPULimit, true
 	}
 	if s.Scaling != nil {
-		w.CPULimit = s.Scaling.Setup.CPULimit
+		w.CPULimit, w.problem = s.Scaling.Setup.CPULimit, s.Scaling.Setup.LoadProblem
 		in.count(&w.Replicas, first, s.Scaling.Pods)
 		in.count(&w.Ready, first, s.Scaling.Ready)
 	}

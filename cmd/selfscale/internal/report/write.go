@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -51,14 +52,20 @@ func (r *Report) writeFiles(folder, protection string) (policies, patches int, e
 		w := &r.Workloads[i]
 		if w.Advice.SelfScaling {
 			auto, apply := schemas.Auto, schemas.TuningApply
-			settings := schemas.Settings{Mode: &auto, PeakUtilization: w.of.capacity}
+			var settings schemas.Settings
+			if w.Load != nil {
+				settings = w.of.Stated
+			}
+			settings.Mode, settings.PeakUtilization = &auto, w.of.capacity
 			if w.Advice.Apply {
 				settings.Tuning = &apply
 			}
 			s := service{w.of.ID.Namespace, w.of.ID.Service}
 			services[s] = append(services[s], v1alpha1.ComponentSettings{Name: w.of.ID.Component, Settings: settings})
 		}
-		for name, patch := range w.patches(folder) {
+		files := w.patches(folder)
+		maps.Copy(files, w.resize(folder))
+		for name, patch := range files {
 			if err := out.WriteFile(name, []byte(patch)); err != nil {
 				return 0, 0, err
 			}
@@ -136,18 +143,20 @@ func (w *Workload) patches(folder string) map[string]string {
 		add("", "merge", "spec:\n"+fields.String())
 	}
 	if n := w.Advice.CPUPercent; n > 0 && !w.Advice.Apply {
-		value, field := fmt.Sprint(n), w.of.CPUField
-		if keda {
-			value = fmt.Sprintf("%q", value)
-		}
-		note := ""
-		if field == "" {
-			field, note = "/spec/metrics/0/resource/target/averageUtilization", "# CPU must be the first metric of the autoscaler: change the 0 if it is another one.\n"
-			if keda {
-				field = "/spec/triggers/0/metadata/value"
-			}
-		}
-		add("-target", "json", fmt.Sprintf("%s- {op: replace, path: %s, value: %s}\n", note, field, value))
+		add("-target", "json", w.targetPatch(n))
 	}
 	return out
+}
+
+// targetPatch returns the JSON patch for a target CPU utilization in percent.
+func (w *Workload) targetPatch(n int) string {
+	value, usual := fmt.Sprint(n), "/spec/metrics/0/resource/target/averageUtilization"
+	if strings.HasPrefix(w.Autoscaler, "ScaledObject/") {
+		value, usual = fmt.Sprintf("%q", value), "/spec/triggers/0/metadata/value"
+	}
+	note := ""
+	if w.of.CPUField == "" {
+		note = "# CPU must be the first metric of the autoscaler: change the 0 if it is another one.\n"
+	}
+	return fmt.Sprintf("%s- {op: replace, path: %s, value: %s}\n", note, cmp.Or(w.of.CPUField, usual), value)
 }

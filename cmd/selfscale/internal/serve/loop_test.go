@@ -148,7 +148,9 @@ func check(t *testing.T, err error) {
 // report returns what selfscale report says of the twin's days after the first week.
 func (x *trial) report(t *testing.T, id schemas.ComponentID) *savings.Saving {
 	usage, setup := x.twins.Measured(id, x.days*dayLong)
-	w, err := replay.Describe(setup, schemas.DefaultPolicy(), usage)
+	policy := schemas.DefaultPolicy()
+	x.twins.Workload(id).State(&policy)
+	w, err := replay.Describe(setup, policy, usage)
 	check(t, err)
 	s, err := savings.Of(&savings.Workload{Workload: *w, Replicas: replay.Trace{Start: usage.Start, Values: usage.Pods}, Live: true}, demo.ReplayStart.Add(7*day), x.twins.Now(), tuning.Balanced)
 	check(t, err)

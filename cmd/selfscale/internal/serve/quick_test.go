@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"testing"
 	"time"
 
@@ -76,6 +77,9 @@ func (q *quick) minute() {
 		}
 		if d.Live != nil {
 			readings, at := q.cluster.Recent(d.Component)
+			if d.Live.Metric != "" {
+				readings = q.cluster.RecentMetric(d.Component, d.Live.Metric)
+			}
 			floors[d.Component] = schemas.LiveFloor{Replicas: q.followers[i].Follow(d.Live, d.Policy.LeadTime, readings, at).Replicas}
 		}
 	}
@@ -120,6 +124,11 @@ func (q *quick) remember(s *schemas.Sample) error {
 		h = &schemas.History{Component: s.Component, Series: map[schemas.Resource]*schemas.Series{}, Requests: s.Scaling.Setup.Requests}
 		for r := range s.Minutes {
 			h.Series[r] = &schemas.Series{Component: s.Component, Resource: r, Start: s.Start, Step: schemas.DefaultStep}
+		}
+		if m := s.Custom; m != nil {
+			h.Requests = schemas.Requests{schemas.Custom: m.Target}
+			maps.Copy(h.Requests, s.Scaling.Setup.Requests)
+			h.Series[schemas.Custom].Metric = m.Name
 		}
 		q.histories[s.Component] = h
 	}
