@@ -14,7 +14,7 @@
 // Some tests are run by hand, because they take long or break what others need:
 // `make e2e-faults` kills each part of a run in its midst, `make e2e-scale` simulates
 // many components and pods, and `make e2e-balance` watches real autoscalers for most of
-// an hour.
+// an hour. `make e2e-upgrade` upgrades each release, and rolls back.
 //
 // Lines with the word FIGURE tell what was measured.
 package e2e

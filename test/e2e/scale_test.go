@@ -105,6 +105,7 @@ func TestScale(t *testing.T) {
 			}
 		})
 	}
+	t.Run("the controller with live floors", r.followsAll)
 }
 
 // TestReadOnce is run by TestScale, as a process of its own.

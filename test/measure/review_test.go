@@ -125,6 +125,7 @@ func multiply(t *testing.T, from, to *artifact.Store, n int) {
 		return id
 	}
 	advance := func(p schemas.Pipeline, run string, m artifact.Manifest) {
+		m.Run = run
 		_, _, err := to.Advance(ctx, p, run, func(*artifact.Head) (artifact.Manifest, error) { return m, nil })
 		check(t, err)
 	}
