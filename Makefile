@@ -13,6 +13,9 @@ GORELEASER := github.com/goreleaser/goreleaser/v2@v2.17.0
 # The build tags of all tests.
 TAGS := closedloop,compat,demo,e2e,gitops,load,measure,minio,page,prometheus,report,schemathesis
 
+# The modules that make lint checks.
+LINTED ?= . test/gitops charts/images
+
 # Where the demonstration writes, and how long each fuzz target runs.
 OUT ?= selfscale-demo
 FUZZTIME ?= 10s
@@ -22,7 +25,7 @@ BENCH ?= .
 SHOTS ?= bin/page
 
 .DEFAULT_GOAL := help
-.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-scale fuzz bench build demo generate snapshot release clean
+.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-scale e2e-upgrade fuzz bench build demo generate snapshot release clean
 
 ##@ Everyday
 
@@ -45,9 +48,10 @@ test: ## run the tests that need neither network nor server
 lint: ## check form: gofmt, vet, staticcheck, go.mod, import arrows
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "gofmt must leave these files as they are:"; echo "$$unformatted"; exit 1; fi
-	$(GO) vet -tags $(TAGS) ./...
-	$(GO) run $(STATICCHECK) -tags $(TAGS) ./...
-	$(GO) mod tidy -diff
+	@set -ex; for module in $(LINTED); do \
+		$(GO) -C $$module vet -tags $(TAGS) ./...; \
+		$(GO) -C $$module run $(STATICCHECK) -tags $(TAGS) ./...; \
+		$(GO) -C $$module mod tidy -diff; done
 	$(GO) test -count=1 ./schemas -run 'Imports|Violations'
 
 systems: ## check that the command line compiles for Windows and macOS, too
@@ -121,7 +125,7 @@ images-twice: ## build the images again, and fail unless they are the same
 
 # The tests by hand take long, or break what the others need.
 E2E := $(GO) test -count=1 -timeout 60m -parallel 6 -tags e2e -v ./test/e2e
-BYHAND := ^Test(Faults|Scale|Balance|Latency)
+BYHAND := ^Test(Faults|UpgradeFromReleases|Scale|Balance|Latency)
 
 e2e: ## run the tests on a real cluster: KUBECONFIG's, or that of make cluster
 	@[ -n "$$KUBECONFIG" ] || { $(MAKE) cluster && $(GO) run ./test/cluster keda; }
@@ -142,6 +146,10 @@ e2e-latency: ## by hand: real requests in three rises, beside twins under the HP
 e2e-scale: ## by hand: a thousand components and ten thousand pods, simulated
 	@$(MAKE) cluster
 	KWOK="$$($(GO) run ./test/cluster kwok)" ARGO='$(ARGO)' $(E2E) -run '^TestScale'
+
+e2e-upgrade: ## by hand: install each release from a registry, upgrade it to HEAD, and roll back
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestUpgradeFromReleases'
 
 fuzz: ## run every fuzz target for FUZZTIME=10s
 	@GO='$(GO)' FUZZTIME='$(FUZZTIME)' ./.ci/fuzz
