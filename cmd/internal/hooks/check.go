@@ -9,8 +9,8 @@ import (
 
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterflags"
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
-	"github.com/self-scaling/self-scaling/controller/cluster/clientset"
-	"github.com/self-scaling/self-scaling/controller/cluster/permissions"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim/permissions"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -46,11 +46,7 @@ func Check(ctx context.Context, program string, args []string, stdout io.Writer)
 	if err != nil {
 		return err
 	}
-	api, err := clientset.For(client)
-	if err != nil {
-		return err
-	}
-	r, err := permissions.Check(ctx, api, grants)
+	r, err := permissions.Check(ctx, slim.For(client), grants)
 	if err != nil {
 		return err
 	}

@@ -5,12 +5,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/tools/record"
 
 	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/controller/cluster/clientset"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
@@ -28,12 +27,8 @@ type Events struct {
 // NewEvents returns a reporter. Pod and namespace are those of the program. Stop it
 // after use.
 func NewEvents(cl *Cluster, namespace, pod string) (*Events, error) {
-	all, err := clientset.For(cl.client)
-	if err != nil {
-		return nil, err
-	}
 	broadcaster := record.NewBroadcaster()
-	broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: all.CoreV1().Events("")})
+	broadcaster.StartRecordingToSink(slim.Events{Client: cl.client})
 	return &Events{
 		state:       cl,
 		pod:         corev1.ObjectReference{APIVersion: "v1", Kind: "Pod", Namespace: namespace, Name: cmp.Or(pod, "controller")},

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -23,14 +24,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/kubernetes"
 	metricsv1beta1 "k8s.io/metrics/pkg/apis/metrics/v1beta1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/controller/cluster/clientset"
-	"github.com/self-scaling/self-scaling/controller/cluster/portforward"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim/portforward"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -96,11 +96,7 @@ func Examine(ctx context.Context, client *cluster.Client, o Options, found func(
 	if len(o.Keys) == 0 {
 		o.Keys = DefaultKeys()
 	}
-	all, err := clientset.For(client)
-	if err != nil {
-		return err
-	}
-	e := &examination{client: client, all: all, Options: o}
+	e := &examination{client: client, all: slim.For(client), Options: o}
 	reachable := e.server(ctx)
 	found(reachable)
 	if reachable.Verdict == Failure && ctx.Err() == nil {
@@ -134,7 +130,7 @@ func Examine(ctx context.Context, client *cluster.Client, o Options, found func(
 
 type examination struct {
 	client *cluster.Client
-	all    kubernetes.Interface
+	all    slim.API
 	Options
 	way        way
 	prometheus string // the URL that usage is read from, or ""
@@ -159,9 +155,9 @@ func unasked(check string, err error) Finding {
 	return f
 }
 
-func (e *examination) server(context.Context) Finding {
+func (e *examination) server(ctx context.Context) Finding {
 	const check = "Kubernetes"
-	v, err := e.all.Discovery().ServerVersion()
+	v, err := slim.Version(ctx, e.client)
 	if err != nil {
 		return Finding{check, Failure, "the API server does not answer: " + err.Error(), "check the kubeconfig and its context with: kubectl version"}
 	}
@@ -176,8 +172,8 @@ func (e *examination) server(context.Context) Finding {
 }
 
 // serves returns the resources that a group version lacks.
-func (e *examination) serves(gv schema.GroupVersion, resources ...string) (missing []string, err error) {
-	list, err := e.all.Discovery().ServerResourcesForGroupVersion(gv.String())
+func (e *examination) serves(ctx context.Context, gv schema.GroupVersion, resources ...string) (missing []string, err error) {
+	list, err := e.all.Resources(ctx, gv.String())
 	if apierrors.IsNotFound(err) {
 		return resources, nil
 	}
@@ -185,16 +181,16 @@ func (e *examination) serves(gv schema.GroupVersion, resources ...string) (missi
 		return nil, err
 	}
 	for _, r := range resources {
-		if !slices.ContainsFunc(list.APIResources, func(have metav1.APIResource) bool { return have.Name == r }) {
+		if !slices.ContainsFunc(list, func(have metav1.APIResource) bool { return have.Name == r }) {
 			missing = append(missing, r)
 		}
 	}
 	return missing, nil
 }
 
-func (e *examination) autoscaling(context.Context) Finding {
+func (e *examination) autoscaling(ctx context.Context) Finding {
 	const check = "HorizontalPodAutoscaler"
-	missing, err := e.serves(cluster.HPAResource.GroupVersion(), cluster.HPAResource.Resource)
+	missing, err := e.serves(ctx, cluster.HPAResource.GroupVersion(), cluster.HPAResource.Resource)
 	switch {
 	case err != nil:
 		return unasked(check, err)
@@ -242,7 +238,7 @@ func (e *examination) reach(text string) (*prometheus.Source, error) {
 		namespace = name[1]
 	}
 	_, web := e.client.Config()
-	service := e.all.CoreV1().RESTClient().Get().Namespace(namespace).Resource("services").Name(u.Scheme + ":" + name[0] + ":" + port)
+	service := e.client.Request(http.MethodGet).AbsPath("/api/v1").Namespace(namespace).Resource("services").Name(u.Scheme + ":" + name[0] + ":" + port)
 	return prometheus.New(service.SubResource("proxy").Suffix(u.Path).URL().String(), e.client, prometheus.Options{HTTP: web})
 }
 
@@ -264,7 +260,7 @@ func (e *examination) metrics(ctx context.Context) Finding {
 
 func (e *examination) policies(ctx context.Context) Finding {
 	const check = "ScalingPolicy"
-	missing, err := e.serves(v1alpha1.GroupVersion, v1alpha1.Resource)
+	missing, err := e.serves(ctx, v1alpha1.GroupVersion, v1alpha1.Resource)
 	if err != nil {
 		return unasked(check, err)
 	}
@@ -300,14 +296,14 @@ func (e *examination) policies(ctx context.Context) Finding {
 func (e *examination) argo(ctx context.Context) Finding {
 	const check = "Argo Workflows"
 	const alternative = "; or install without it: --set engine=jobs, or --set mode=standalone"
-	missing, err := e.serves(argo, "workflows", "workflowtemplates", "cronworkflows", "workflowtaskresults")
+	missing, err := e.serves(ctx, argo, "workflows", "workflowtemplates", "cronworkflows", "workflowtaskresults")
 	if err != nil {
 		return unasked(check, err)
 	}
 	if len(missing) > 0 {
 		return Finding{check, Warning, "the API server does not serve " + strings.Join(missing, ", ") + " of argoproj.io", "install Argo Workflows 4.1 or 3.7" + alternative}
 	}
-	list, err := e.all.AppsV1().Deployments(metav1.NamespaceAll).List(ctx, metav1.ListOptions{})
+	list, err := slim.List[appsv1.DeploymentList](ctx, e.client, slim.Path("apps/v1", metav1.NamespaceAll, "deployments"), "")
 	if err != nil {
 		return unasked(check, err)
 	}
@@ -327,7 +323,7 @@ func (e *examination) argo(ctx context.Context) Finding {
 func (e *examination) secret(ctx context.Context) Finding {
 	const check = "store credentials"
 	name := e.Namespace + "/" + e.Secret
-	s, err := e.all.CoreV1().Secrets(e.Namespace).Get(ctx, e.Secret, metav1.GetOptions{})
+	s, err := slim.Get[corev1.Secret](ctx, e.client, slim.Path("v1", e.Namespace, "secrets", e.Secret))
 	switch {
 	case apierrors.IsNotFound(err):
 		return Finding{check, Failure, "there is no Secret " + name,
@@ -352,7 +348,7 @@ func (e *examination) secret(ctx context.Context) Finding {
 // of self-scaling keep the Pod Security Standard restricted.
 func (e *examination) podSecurity(ctx context.Context) Finding {
 	const check, label, level = "pod security", "pod-security.kubernetes.io/enforce", "restricted"
-	ns, err := e.all.CoreV1().Namespaces().Get(ctx, e.Namespace, metav1.GetOptions{})
+	ns, err := slim.Get[corev1.Namespace](ctx, e.client, slim.Path("v1", "", "namespaces", e.Namespace))
 	switch {
 	case apierrors.IsNotFound(err):
 		return Finding{check, Warning, "there is no namespace " + e.Namespace, "kubectl create namespace " + e.Namespace}
@@ -368,11 +364,11 @@ func (e *examination) podSecurity(ctx context.Context) Finding {
 // look finds the installation: its namespace, the way in which it is installed, and its source of usage.
 func (e *examination) look(ctx context.Context) Finding {
 	const check = "installation"
-	deployments, err := e.all.AppsV1().Deployments(e.Namespace).List(ctx, metav1.ListOptions{LabelSelector: partOf})
+	deployments, err := slim.List[appsv1.DeploymentList](ctx, e.client, slim.Path("apps/v1", e.Namespace, "deployments"), partOf)
 	if err != nil {
 		return unasked(check, err)
 	}
-	sets, err := e.all.AppsV1().StatefulSets(e.Namespace).List(ctx, metav1.ListOptions{LabelSelector: partOf})
+	sets, err := slim.List[appsv1.StatefulSetList](ctx, e.client, slim.Path("apps/v1", e.Namespace, "statefulsets"), partOf)
 	if err != nil {
 		return unasked(check, err)
 	}
@@ -436,7 +432,7 @@ func (e *examination) settings(ctx context.Context, sets []appsv1.StatefulSet) e
 		return nil
 	}
 	e.way = withArgo
-	maps, err := e.all.CoreV1().ConfigMaps(e.Namespace).List(ctx, metav1.ListOptions{LabelSelector: partOf})
+	maps, err := slim.List[corev1.ConfigMapList](ctx, e.client, slim.Path("v1", e.Namespace, "configmaps"), partOf)
 	if err != nil {
 		return err
 	}
@@ -473,12 +469,7 @@ func (e *examination) api(ctx context.Context) Finding {
 		return unasked(check, err)
 	}
 	may := func(resource, subresource, name string) (bool, error) {
-		review, err := e.all.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, &authorizationv1.SelfSubjectAccessReview{
-			Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &authorizationv1.ResourceAttributes{
-				Namespace: e.Namespace, Verb: "create", Resource: resource, Subresource: subresource, Name: name,
-			}},
-		}, metav1.CreateOptions{})
-		return err == nil && review.Status.Allowed, err
+		return e.all.May(ctx, authorizationv1.ResourceAttributes{Namespace: e.Namespace, Verb: "create", Resource: resource, Subresource: subresource, Name: name})
 	}
 	forward, err := may("pods", "portforward", "")
 	if err != nil {

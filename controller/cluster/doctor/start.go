@@ -7,13 +7,14 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/self-scaling/self-scaling/controller/cluster/slim"
 )
 
 // cannotStart names the image or the StorageClass that a pod of the installation waits for. It reports
 // false if there is none, or if that cannot be read.
 func (e *examination) cannotStart(ctx context.Context, check string) (Finding, bool) {
-	pods, err := e.all.CoreV1().Pods(e.Namespace).List(ctx, metav1.ListOptions{LabelSelector: partOf})
+	pods, err := slim.List[corev1.PodList](ctx, e.client, slim.Path("v1", e.Namespace, "pods"), partOf)
 	if err != nil {
 		return Finding{}, false
 	}
@@ -42,7 +43,7 @@ func (e *examination) lacksClass(ctx context.Context, source *corev1.PersistentV
 	if source == nil {
 		return ""
 	}
-	claim, err := e.all.CoreV1().PersistentVolumeClaims(e.Namespace).Get(ctx, source.ClaimName, metav1.GetOptions{})
+	claim, err := slim.Get[corev1.PersistentVolumeClaim](ctx, e.client, slim.Path("v1", e.Namespace, "persistentvolumeclaims", source.ClaimName))
 	if err != nil || claim.Status.Phase != corev1.ClaimPending {
 		return ""
 	}
@@ -50,7 +51,7 @@ func (e *examination) lacksClass(ctx context.Context, source *corev1.PersistentV
 	if class == nil { // Kubernetes fills in the default
 		return "the cluster has no default StorageClass"
 	}
-	classes, err := e.all.StorageV1().StorageClasses().List(ctx, metav1.ListOptions{})
+	classes, err := slim.List[storagev1.StorageClassList](ctx, e.client, slim.Path("storage.k8s.io/v1", "", "storageclasses"), "")
 	if err == nil && *class != "" && !slices.ContainsFunc(classes.Items, func(c storagev1.StorageClass) bool { return c.Name == *class }) {
 		return "the cluster has no StorageClass " + *class
 	}

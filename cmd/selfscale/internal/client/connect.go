@@ -12,8 +12,8 @@ import (
 	"github.com/self-scaling/self-scaling/api/client"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/controller/cluster/clientset"
-	"github.com/self-scaling/self-scaling/controller/cluster/portforward"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim/portforward"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -80,11 +80,7 @@ func through(ctx context.Context, o cli.ServerOptions) (*Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := clientset.For(known)
-	if err != nil {
-		return nil, err
-	}
-	target, err := portforward.Find(ctx, all, o.Cluster.Namespace)
+	target, err := portforward.Find(ctx, slim.For(known), o.Cluster.Namespace)
 	if err != nil {
 		return nil, err
 	}

@@ -20,9 +20,9 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/controller/cluster/clientset"
-	"github.com/self-scaling/self-scaling/controller/cluster/monitoring"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim/monitoring"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -197,11 +197,7 @@ func connect(ctx context.Context, o *cli.UsageOptions) (server *monitoring.Conne
 	if err != nil {
 		return nil, "", err
 	}
-	all, err := clientset.For(client)
-	if err != nil {
-		return nil, "", err
-	}
-	if server, err = monitoring.Connect(ctx, all, config, o.Prometheus.Server, login); err != nil {
+	if server, err = monitoring.Connect(ctx, slim.For(client), config, o.Prometheus.Server, login); err != nil {
 		return nil, "", err
 	}
 	return server, strings.Join([]string{config.Host, server.Name, server.URL, origin}, " "), nil

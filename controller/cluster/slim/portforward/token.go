@@ -9,7 +9,6 @@ import (
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -107,9 +106,9 @@ const lifetime = 600
 // AccountToken creates a token for a service account. Only the API accepts it.
 func (t *Target) AccountToken(ctx context.Context, namespace, name string) (string, error) {
 	seconds := int64(lifetime)
-	made, err := t.client.CoreV1().ServiceAccounts(namespace).CreateToken(ctx, name, &authenticationv1.TokenRequest{
+	made, err := t.client.Token(ctx, namespace, name, &authenticationv1.TokenRequest{
 		Spec: authenticationv1.TokenRequestSpec{Audiences: []string{cmp.Or(t.audience, Audience)}, ExpirationSeconds: &seconds},
-	}, metav1.CreateOptions{})
+	})
 	if err != nil {
 		return "", cluster.Error("make a token for service account "+namespace+"/"+name, err)
 	}
