@@ -28,6 +28,7 @@ func programVersion() string { return command.Version(version) }
 
 func main() {
 	memory.Limit()
+	memory.Spare()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	os.Exit(Main(ctx, os.Args[1:], os.Stdout, os.Stderr))

@@ -44,7 +44,7 @@ spec:
 	r.ended(t, r.submit(t, "infer", nil), "Succeeded")
 
 	pod := strings.TrimSpace(r.kubectl(t, "", "get", "pods", "--namespace="+r.namespace, "--selector=app.kubernetes.io/component=controller", "--output=name"))
-	metrics := fmt.Sprintf("/api/v1/namespaces/%s/pods/%s:%s/proxy/metrics", r.namespace, strings.TrimPrefix(pod, "pod/"), r.get(t, pod, "{.spec.containers[0].ports[0].containerPort}"))
+	metrics := fmt.Sprintf("/api/v1/namespaces/%s/pods/%s:9090/proxy/metrics", r.namespace, strings.TrimPrefix(pod, "pod/"))
 	value := func(path, series string) (n float64) {
 		if m := regexp.MustCompile(`(?m)^\w*` + series + `\S* (\S+)$`).FindStringSubmatch(r.kubectl(t, "", "get", "--raw="+path)); m != nil {
 			n, _ = strconv.ParseFloat(m[1], 64)
