@@ -12,17 +12,23 @@ import (
 )
 
 // Grant is [permissions.Grant].
-type Grant = permissions.Grant
+type Grant permissions.Grant
 
 // Report is [permissions.Report].
-type Report = permissions.Report
+type Report permissions.Report
 
 // Parse is [permissions.Parse].
 func Parse(s string) (Grant, error) {
-	return permissions.Parse(s)
+	out, err := permissions.Parse(s)
+	return Grant(out), err
 }
 
 // Check is [permissions.Check].
 func Check(ctx context.Context, client kubernetes.Interface, grants []Grant) (Report, error) {
-	return permissions.Check(ctx, clientset.Slim(client), grants)
+	all := make([]permissions.Grant, len(grants))
+	for i, g := range grants {
+		all[i] = permissions.Grant(g)
+	}
+	out, err := permissions.Check(ctx, clientset.Slim(client), all)
+	return Report(out), err
 }
