@@ -49,7 +49,7 @@ func (s *Server) listComponents(ctx context.Context, in *listComponentsInput) (*
 	to := min(from+in.Limit, len(chosen))
 	items := make([][]byte, 0, to-from)
 	for _, i := range chosen[from:to] {
-		body, err := s.component(r, i, true)
+		body, err := s.component(&r.known.components[i], &r.facts[i], true)
 		if err != nil {
 			return nil, fail(ctx, err)
 		}
@@ -63,9 +63,30 @@ func (s *Server) listComponents(ctx context.Context, in *listComponentsInput) (*
 	return s.answer(in.Conditional, body, ""), nil
 }
 
-// component returns the component at a place of a roster as JSON, with its newest decision.
-func (s *Server) component(r *roster, i int32, summary bool) ([]byte, error) {
-	c, f := &r.known.components[i], &r.facts[i]
+// AutoscalerReader is implemented by [Services] whose components may be some time old. Who asks for a
+// single component then gets the number that its autoscaler has now.
+type AutoscalerReader interface {
+	// ReadAutoscaler updates what a component says about its autoscaler. After an error, it is unchanged.
+	ReadAutoscaler(ctx context.Context, c *wire.Component) error
+}
+
+// fresh returns a component with its autoscaler as it is now, or as it was last seen.
+func (s *Server) fresh(ctx context.Context, c *component) *component {
+	reader, ok := s.config.Services.(AutoscalerReader)
+	if !ok || s.catalog.since.Load() != nil {
+		return c
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	now := &component{Component: c.Component}
+	if reader.ReadAutoscaler(ctx, &now.Component) != nil {
+		return c
+	}
+	return now
+}
+
+// component returns a component as JSON, with its newest decision.
+func (s *Server) component(c *component, f *facts, summary bool) ([]byte, error) {
 	head, err := c.encoded()
 	if err != nil {
 		return nil, err
@@ -85,9 +106,13 @@ func (s *Server) component(r *roster, i int32, summary bool) ([]byte, error) {
 	}
 	lost := f.lost
 	if f.decided != nil {
-		floor := floorOf(c, f.decided, s.config.Clock.Now())
-		body = splice(body, "floor", strconv.AppendInt(nil, int64(floor), 10))
-		lost = lost && *c.AutoscalerMin < floor
+		now := s.config.Clock.Now()
+		body = splice(body, "floor", strconv.AppendInt(nil, int64(f.decided.Present(&c.Component, now)), 10))
+		lost = lost && *c.AutoscalerMin < f.decided.Asked(&c.Component, now)
+		if d := (wire.Decision{}); !summary && json.Unmarshal(decision.Body, &d) == nil {
+			why, _ := json.Marshal(f.decided.Why(&c.Component, &d, now)) // a string
+			body = splice(body, "floorWhy", why)
+		}
 	}
 	if lost {
 		body = splice(body, "floorLost", []byte("true"))
@@ -121,7 +146,7 @@ func (s *Server) getComponent(ctx context.Context, has wire.Conditional, at plac
 	if !ok {
 		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "component %q: there is none", id))
 	}
-	body, err := s.component(r, int32(i), false)
+	body, err := s.component(s.fresh(ctx, &r.known.components[i]), &r.facts[i], false)
 	if err != nil {
 		return nil, fail(ctx, err)
 	}

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -17,6 +18,7 @@ import (
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/apitest"
 	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/forecast/pretrained"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/forecasts"
 )
@@ -273,5 +275,21 @@ func TestAFloorThatRisesLaterIsNotRaised(t *testing.T) {
 	count := read[wire.Overview](t, w, "/v1/overview").Raised
 	if *c.Floor != own || count != 0 {
 		t.Errorf("the overview counts %d raised floors, while the only floor is %d and the operator's own number %d", count, *c.Floor, own)
+	}
+}
+
+func TestAShortageWantsAttention(t *testing.T) {
+	w, _ := raised(t, func(d *schemas.Decision) { d.Shortage = &schemas.Shortage{Replicas: 14, Allowed: 10, From: d.Time} })
+	if got := read[wire.ComponentList](t, w, "/v1/components?state=attention").Items; len(got) != 1 || got[0].Decision.Shortage.Replicas != 14 {
+		t.Errorf("these want attention: %+v", got)
+	}
+}
+
+func TestTheStatusNamesTheShippedModel(t *testing.T) {
+	for model, want := range map[string]bool{fmt.Sprintf("%x", sha256.Sum256(pretrained.Encoded())): true, "trained": false, "": false} {
+		w, _ := raised(t, func(d *schemas.Decision) { d.Model = model })
+		if got := read[wire.Status](t, w, "/v1/status").Freshness.ShippedModel; got != want {
+			t.Errorf("with the model %q, shippedModel is %t", model, got)
+		}
 	}
 }

@@ -113,6 +113,10 @@ type Config struct {
 	Workflow func(r *workflows.Run) *wire.Workflow
 	// Access says who may do what; where nil, everybody may do everything.
 	Access *access.Cache
+	// Login, if not nil, lets people in without a token. It needs Access.
+	Login Login
+	// Prices turn savings into money.
+	Prices wire.Prices
 	// Page, if not nil, answers what is not the interface's.
 	Page http.Handler
 	// Hosts are the names that the server may be called by, "" for all. A server that
@@ -140,7 +144,7 @@ func (c Config) complete() (Config, error) {
 		missing bool
 	}{
 		{"View", c.View == nil}, {"Services", c.Services == nil}, {"TrainValues", c.TrainValues == nil},
-		{"Submitter", c.Submitter == nil}, {"Pipelines", len(c.Pipelines) == 0},
+		{"Submitter", c.Submitter == nil}, {"Pipelines", len(c.Pipelines) == 0}, {"Access", c.Access == nil && c.Login != nil},
 	} {
 		if f.missing {
 			return c, schemas.Errorf(schemas.CodeInvalidConfig, "api: %s must be given", f.name)

@@ -4,10 +4,11 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/self-scaling/self-scaling/api/view"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// Floor returns the floor that the newest decision about a component asks for, in mode
+// Floor returns the floor that the newest decision about a component or its live floor asks for, in mode
 // Shadow too. It returns 0 if there is none or if the decision has expired.
 func (s *Server) Floor(id schemas.ComponentID) (int32, error) {
 	known := s.catalog.load()
@@ -33,7 +34,8 @@ func (s *Server) Floor(id schemas.ComponentID) (int32, error) {
 	if !d.Reason.HasFloor() || !now.Before(d.Expires) {
 		return 0, nil
 	}
-	return d.FloorAt(now), nil
+	newest := view.Newest{Floor: d.MinReplicas, Moves: d.Moves, Expires: d.Expires}
+	return newest.Asked(&c.Component, now), nil
 }
 
 // in names up to five components of a namespace.

@@ -94,19 +94,8 @@ func (s *Server) permit(rt *route, w http.ResponseWriter, r *http.Request, ps ht
 	if s.config.Access == nil {
 		return s.throttle(rt, w, address(r))
 	}
-	token, ok := bearer(r.Header)
-	if !ok {
-		s.metrics.refused.WithLabelValues("no_token").Inc()
-		w.Header().Set("WWW-Authenticate", `Bearer realm="self-scaling"`)
-		return newProblem(http.StatusUnauthorized, "", "a bearer token must be given in the header Authorization")
-	}
-	user, err := s.config.Access.Review(r.Context(), token, address(r))
+	user, err := s.caller(rt, w, r, i)
 	if err != nil {
-		p := problemOf(err)
-		if p.Status == http.StatusUnauthorized {
-			s.metrics.refused.WithLabelValues("bad_token").Inc()
-			w.Header().Set("WWW-Authenticate", `Bearer realm="self-scaling", error="invalid_token"`)
-		}
 		return err
 	}
 	i.user = user
@@ -127,6 +116,31 @@ func (s *Server) permit(rt *route, w http.ResponseWriter, r *http.Request, ps ht
 		return newProblem(http.StatusForbidden, "", user.Name+" must have the right to "+a.Verb+" "+a.Resource+"."+access.Group+where)
 	}
 	return nil
+}
+
+// caller returns the owner of a request's token or, without one, the user who has logged in.
+func (s *Server) caller(rt *route, w http.ResponseWriter, r *http.Request, i *info) (access.User, error) {
+	token, ok := bearer(r.Header)
+	if login := s.config.Login; login != nil {
+		w.Header().Set(loginHeader, "login")
+		// A browser sends its cookie with any link that is clicked, so a GET that changes something needs a token.
+		if user, in := login.User(r); in && !ok && (r.Method != http.MethodGet || !rt.mutates()) {
+			w.Header().Add("Vary", "Cookie")
+			i.signedIn = true
+			return user, nil
+		}
+	}
+	if !ok {
+		s.metrics.refused.WithLabelValues("no_token").Inc()
+		w.Header().Set("WWW-Authenticate", `Bearer realm="self-scaling"`)
+		return access.User{}, newProblem(http.StatusUnauthorized, "", "a bearer token must be given in the header Authorization")
+	}
+	user, err := s.config.Access.Review(r.Context(), token, address(r))
+	if err != nil && problemOf(err).Status == http.StatusUnauthorized {
+		s.metrics.refused.WithLabelValues("bad_token").Inc()
+		w.Header().Set("WWW-Authenticate", `Bearer realm="self-scaling", error="invalid_token"`)
+	}
+	return user, err
 }
 
 // action returns what a request wants to do: within a namespace where its path

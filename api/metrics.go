@@ -34,7 +34,7 @@ func newMetrics(s *Server) (*metrics, error) {
 			Name: "selfscaling_api_runs_submitted_total", Help: "Runs that were submitted through the interface.",
 		}, []string{"pipeline"}),
 	}
-	collectors := []prometheus.Collector{m.duration, m.refused, m.streams, m.runs}
+	collectors := []prometheus.Collector{m.duration, m.refused, m.streams, m.runs, newSavingsMetrics(s)}
 	gauge := func(name, help string, labels prometheus.Labels, value func() float64) {
 		collectors = append(collectors, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, value))
 	}

@@ -30,6 +30,25 @@ func (s *Server) addModels(api huma.API) {
 	huma.Register(api, s.operation(http.MethodPost, "/v1/models/rollback", "roll-models-back", "Make earlier models current again, from the next inference run on",
 		route{verb: access.Update, resource: "models"}, http.StatusNotFound, http.StatusConflict, http.StatusPreconditionFailed, http.StatusUnsupportedMediaType, http.StatusRequestEntityTooLarge,
 	), s.rollBack)
+	huma.Register(api, s.operation(http.MethodGet, "/v1/models/detail", "get-model-detail", "An entry of the list of accepted models, with the scores of its forecasters",
+		route{verb: access.Get, resource: "models"}, http.StatusNotFound), s.getModelDetail)
+}
+
+type modelDetailInput struct {
+	Model string `query:"model" maxLength:"100" default:"current" doc:"The run that trained the models, the number of their entry, or current"`
+}
+
+type modelDetailOutput struct{ Body wire.ModelDetail }
+
+func (s *Server) getModelDetail(ctx context.Context, in *modelDetailInput) (*modelDetailOutput, error) {
+	d, err := s.config.View.ModelDetail(ctx, in.Model)
+	if schemas.CodeOf(err) == schemas.CodeInvalidConfig {
+		err = newProblem(http.StatusNotFound, schemas.CodeNotFound, err.Error())
+	}
+	if err != nil {
+		return nil, fail(ctx, err)
+	}
+	return &modelDetailOutput{d}, nil
 }
 
 type rollbackInput struct {

@@ -24,9 +24,11 @@ type info struct {
 	id    string // the request-id
 	route *route // nil until one is found
 	user  access.User
-	run   string // the run that the request is about
-	what  string // what a mutation does, in a few words
-	err   error  // why the answer is a failure of ours
+	// signedIn says that the user is known by a login.
+	signedIn bool
+	run      string // the run that the request is about
+	what     string // what a mutation does, in a few words
+	err      error  // why the answer is a failure of ours
 }
 
 type infoKey struct{}

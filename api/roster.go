@@ -46,7 +46,7 @@ type Choice struct {
 	Service   string       `query:"service" maxLength:"63"`
 	Mode      schemas.Mode `query:"mode" enum:"Off,Shadow,Auto"`
 	Search    string       `query:"search" maxLength:"200" doc:"A part of the name namespace/service/component, in any case"`
-	State     string       `query:"state" enum:"raised,attention" doc:"raised: the floor is above the operator's own minReplicas. attention: no decision could be made as it should"`
+	State     string       `query:"state" enum:"raised,attention" doc:"raised: the floor is above the operator's own minReplicas. attention: no decision could be made as it should, or maxReplicas will be too low"`
 	Sort      string       `query:"sort" enum:"name,rise,error,saved" default:"name" doc:"name: by name, with input2 before input10. rise: the largest rise of the floor in the next day first. error: the worst forecasts first. saved: the most saved replica-hours of the last day first"`
 }
 
@@ -81,8 +81,8 @@ func (s *Server) roster() *roster {
 			d := &newest[0]
 			f.decided = d
 			f.lost = d.Applied && d.Reason.HasFloor() && c.AutoscalerMin != nil && *c.AutoscalerMin < lowest(d, c.AutoscalerAt) && c.AutoscalerAt.After(d.Made.Add(writing))
-			f.raised = d.Applied && !f.lost && floorOf(c, d, now) > c.Policy.MinReplicas
-			f.attention = f.attention || d.Reason.WantsAttention()
+			f.raised = d.Applied && !f.lost && d.Present(&c.Component, now) > c.Policy.MinReplicas
+			f.attention = f.attention || d.Reason.WantsAttention() || d.Short
 			f.rise = d.RiseAfter(now)
 		}
 		for len(balances) > 0 && schemas.ComponentID(balances[0].Component).Compare(id) < 0 {
@@ -107,14 +107,6 @@ func (s *Server) roster() *roster {
 	r.overview.Rises = next(r.overview.Rises)
 	s.newest.Store(r)
 	return r
-}
-
-// floorOf returns the floor of a component: that of its decision, or its live floor if that is higher.
-func floorOf(c *component, d *view.Newest, now time.Time) int32 {
-	if c.LiveFloor != nil && c.Policy.Mode == schemas.Auto && now.Before(d.Expires) {
-		return max(d.FloorAt(now), min(c.LiveFloor.Replicas, c.Policy.MaxReplicas))
-	}
-	return d.FloorAt(now)
 }
 
 // lowest returns the lowest floor that an autoscaler may have at an instant. The controller

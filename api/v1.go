@@ -98,6 +98,8 @@ func (s *Server) addV1(api huma.API) {
 	huma.Register(api, read("/v1/accuracy", "get-accuracy", "The errors of the forecasts", "models"), s.getAccuracy)
 	huma.Register(api, read("/v1/balance", "get-balance", "What self-scaling has changed, by day", "components"), s.getBalance)
 	huma.Register(api, read("/v1/pipelines", "list-pipelines", "The pipelines", "runs"), s.listPipelines)
+	s.addSavings(api)
+	s.addLogin()
 	s.addRuns(api)
 	s.addSimulation(api)
 
@@ -208,7 +210,7 @@ func (s *Server) getStatus(ctx context.Context, _ *struct{}) (*statusOutput, err
 	speed, simulated := s.speed()
 	out := wire.Status{
 		Component: s.config.Name, Version: s.config.Version, Now: s.config.Clock.Now().UTC(), Speed: speed, Simulated: simulated,
-		Freshness:  wire.Freshness{Samples: timeOrNil(state.Samples), Forecast: timeOrNil(state.Forecast), Model: timeOrNil(state.Models)},
+		Freshness:  wire.Freshness{Samples: timeOrNil(state.Samples), Forecast: timeOrNil(state.Forecast), Model: timeOrNil(state.Models), ShippedModel: state.Shipped},
 		Store:      wire.Store{OK: state.Since.IsZero() && !state.Seen.IsZero(), Since: timeOrNil(state.Since), Message: state.Message},
 		Components: s.catalog.load().modes, Paused: s.paused(),
 	}
@@ -216,7 +218,7 @@ func (s *Server) getStatus(ctx context.Context, _ *struct{}) (*statusOutput, err
 		out.Components = map[string]int{}
 	}
 	user := infoOf(ctx).user
-	out.User, out.Write = user.Name, true
+	out.User, out.SignedIn, out.Write = user.Name, infoOf(ctx).signedIn, true
 	if s.config.Access != nil {
 		allowed, err := s.config.Access.Allows(ctx, user, access.Action{Verb: access.Update, Resource: "policies"})
 		if err != nil {
@@ -335,7 +337,11 @@ func (s *Server) getHistory(ctx context.Context, has wire.Conditional, at place,
 	if !ok {
 		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "component %q: nothing was measured yet", id))
 	}
-	return s.answer(has, bytes.Clone(a.Body), "h"+strconv.FormatUint(a.Number, 10)), nil
+	tag := "h" + strconv.FormatUint(a.Number, 10)
+	if alone != nil {
+		tag += string(alone.Policy.Mode)
+	}
+	return s.answer(has, bytes.Clone(a.Body), tag), nil
 }
 
 // decisions

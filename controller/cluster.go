@@ -109,6 +109,8 @@ type State struct {
 	// Advice says that another target of the autoscaler would be better, and how to set it. It is
 	// empty if none would.
 	Advice string
+	// Shortage says that the forecast of the next day needs more than maxReplicas. It is otherwise nil.
+	Shortage *schemas.Shortage
 }
 
 // Good reports whether the newest decision is as it should be: its floor applies, or would apply
@@ -157,6 +159,8 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 	case !now.Before(decision.Expires):
 		s.Asked, s.Reason = nil, schemas.FloorReleased
 		s.Message = "no run has decided since " + decision.Time.UTC().Format(time.RFC3339) + ", and that decision has expired"
+	default:
+		s.Shortage = decision.Shortage
 	}
 	return s
 }

@@ -46,8 +46,8 @@ type Metrics struct {
 	runsActive    *prometheus.GaugeVec
 	lastSuccess   *prometheus.GaugeVec
 
-	limit                                          int
-	floorReplicas, replicas, forecastAge, accuracy *prometheus.Desc
+	limit                                                     int
+	floorReplicas, replicas, forecastAge, accuracy, shortfall *prometheus.Desc
 	// single has the metrics of single components. It is replaced as a whole.
 	single atomic.Pointer[[]prometheus.Metric]
 }
@@ -113,6 +113,7 @@ func NewMetrics(limit int) *Metrics {
 	}
 	m.floorReplicas = desc("floor_replicas", "The floor that the autoscaler has or, in mode Shadow, would have.")
 	m.replicas = desc("hpa_desired_replicas", "The number of replicas that the workload is set to.")
+	m.shortfall = desc("max_replicas_shortfall", "Pods that the forecast of the next day needs beyond maxReplicas. Other components have no series.")
 	m.forecastAge = desc("forecast_age_seconds", "How old the newest forecast is that was used.")
 	m.accuracy = desc("forecast_accuracy_ratio", "1 - error of the median forecast / usage over the last whole UTC day, at least 0.", "resource")
 	return m
@@ -123,7 +124,7 @@ func (m *Metrics) Describe(ch chan<- *prometheus.Desc) {
 	for _, c := range m.all {
 		c.Describe(ch)
 	}
-	for _, d := range []*prometheus.Desc{m.floorReplicas, m.replicas, m.forecastAge, m.accuracy} {
+	for _, d := range []*prometheus.Desc{m.floorReplicas, m.replicas, m.forecastAge, m.accuracy, m.shortfall} {
 		ch <- d
 	}
 }
@@ -179,6 +180,9 @@ func (m *Metrics) observe(states []State, now time.Time) {
 		}
 		if s.Floor != nil {
 			floors++
+		}
+		if x := s.Shortage; x != nil { // also beyond the limit, because an alert depends on it
+			single = append(single, prometheus.MustNewConstMetric(m.shortfall, prometheus.GaugeValue, float64(x.Replicas-x.Allowed), s.ID.Namespace, s.ID.Service, s.ID.Component))
 		}
 		if i >= m.limit {
 			continue

@@ -107,3 +107,20 @@ selfscaling_runs_total{phase="Succeeded",pipeline="collect",trigger="schedule"} 
 		t.Error(err)
 	}
 }
+
+func TestAShortfallHasASeriesUntilItsDecisionExpires(t *testing.T) {
+	m := controller.NewMetrics(1)
+	w := newWorld(t, func(c *controller.Config) { c.Metrics = m })
+	w.cluster.components = []controller.Component{{ID: web("db"), Mode: schemas.Off}, {ID: web("web"), Mode: schemas.Auto}}
+	w.shortage = &schemas.Shortage{Replicas: 14, Allowed: 10, From: noon}
+	w.decide(schemas.FloorRaised, 5, "db", "web")
+	w.turn("store", "components")
+	const name = "selfscaling_max_replicas_shortfall"
+	w.must(testutil.CollectAndCompare(m, strings.NewReader(`# HELP `+name+` Pods that the forecast of the next day needs beyond maxReplicas. Other components have no series.
+# TYPE `+name+` gauge
+`+name+`{component="web",namespace="default",service="shop"} 4
+`), name))
+	w.clock.Step(time.Hour)
+	w.turn("components")
+	same(t, "series after an hour", 0, testutil.CollectAndCount(m, name))
+}

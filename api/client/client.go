@@ -170,6 +170,11 @@ func (c *Client) Models(ctx context.Context) (*wire.ModelList, error) {
 	return get[wire.ModelList](ctx, c, "v1/models", nil)
 }
 
+// ModelDetail returns the models of a run, those of an entry by its number, or the "current" ones.
+func (c *Client) ModelDetail(ctx context.Context, name string) (*wire.ModelDetail, error) {
+	return get[wire.ModelDetail](ctx, c, "v1/models/detail", url.Values{"model": {name}})
+}
+
 // ModelLine returns the line of models, the newest entry first. An error is the last
 // thing that it yields.
 func (c *Client) ModelLine(ctx context.Context, q Query) iter.Seq2[wire.ModelEntry, error] {

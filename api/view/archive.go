@@ -155,6 +155,11 @@ const patience = 700 * time.Millisecond
 // the next page. That start is nil on the last page. A page that is not the last may have
 // fewer decisions than the limit.
 func (v *View) Decisions(ctx context.Context, q DecisionQuery) (items [][]byte, next *Position, err error) {
+	return v.decisions(ctx, q, func(record []byte) ([]byte, error) { return encodeDecision(record, q.Summary) })
+}
+
+// decisions is [View.Decisions] with any form of the stored records.
+func (v *View) decisions(ctx context.Context, q DecisionQuery, encode func([]byte) ([]byte, error)) (items [][]byte, next *Position, err error) {
 	at := q.After
 	if at.Number == 0 {
 		at.Number = v.current.Load().forecasts.Number()
@@ -202,7 +207,7 @@ func (v *View) Decisions(ctx context.Context, q DecisionQuery) (items [][]byte, 
 			if !open { // another set replaced it: look for the set again
 				return items, &at, nil
 			}
-			if body, err = encodeDecision(body, q.Summary); err != nil {
+			if body, err = encode(body); err != nil {
 				return nil, nil, err
 			}
 			items = append(items, body)

@@ -54,7 +54,7 @@ func (k historyKey) String() string {
 // History returns the usage of one component in the buckets that start within [from, to),
 // as a [wire.History]. The range is at most [MaxHistory]. It reports false if the store has
 // no samples at all. If alone is not nil, the buckets have the replicas that this component
-// would have without floors.
+// would have without floors, and the history has its minutes.
 func (v *View) History(ctx context.Context, id schemas.ComponentID, from, to time.Time, alone *wire.Component) (Answer, bool, error) {
 	head := v.current.Load().samples
 	if head == nil {
@@ -75,7 +75,7 @@ func (v *View) History(ctx context.Context, id schemas.ComponentID, from, to tim
 	result := v.histories.load.DoChan(key.String(), func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
 		defer cancel()
-		return v.histories.read(ctx, *head, id, from, to, alone)
+		return v.histories.read(ctx, *head, id, from, to, alone, v.shadowed(ctx, alone, from, to))
 	})
 	select {
 	case <-ctx.Done():
@@ -92,7 +92,7 @@ func (v *View) History(ctx context.Context, id schemas.ComponentID, from, to tim
 	}
 }
 
-func (h *histories) read(ctx context.Context, head artifact.Head, id schemas.ComponentID, from, to time.Time, alone *wire.Component) ([]byte, error) {
+func (h *histories) read(ctx context.Context, head artifact.Head, id schemas.ComponentID, from, to time.Time, alone *wire.Component, shadowed []schemas.Decision) ([]byte, error) {
 	select {
 	case h.slots <- struct{}{}:
 		defer func() { <-h.slots }()
@@ -132,6 +132,9 @@ func (h *histories) read(ctx context.Context, head artifact.Head, id schemas.Com
 	}
 	if alone != nil {
 		if err := addAlone(ctx, snapshot, alone, &out); err != nil {
+			return nil, err
+		}
+		if out.Minutes, err = minutesOf(ctx, snapshot, alone, shadowed, &out); err != nil {
 			return nil, err
 		}
 	}

@@ -3,17 +3,23 @@ package view
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/forecast/pretrained"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/models"
 )
+
+// shippedSum is the SHA-256 of the network that ships with the program.
+var shippedSum = sync.OnceValue(func() string { return fmt.Sprintf("%x", sha256.Sum256(pretrained.Encoded())) })
 
 // trained holds the models of one training, without their weights.
 type trained struct {

@@ -39,12 +39,8 @@ func (v *View) loadRealised(ctx context.Context, newest artifact.Head) (*realise
 	var day time.Time
 	before := *r // without that day
 	for n := newest.Number - min(newest.Number, keptDays) + 1; n <= newest.Number; n++ {
-		head, err := v.store.ReadHead(ctx, schemas.DailyHead, n)
-		var table daily.Table
-		if err == nil {
-			table, err = daily.Read(ctx, v.store, head)
-		}
-		if err != nil && (schemas.CodeOf(err) == schemas.CodeUnavailable || ctx.Err() != nil) {
+		table, err := v.readDay(ctx, n)
+		if err != nil {
 			return nil, err
 		}
 		if err == nil && table.Day.Equal(day) { // it replaces an unfinished one
@@ -58,6 +54,9 @@ func (v *View) loadRealised(ctx context.Context, newest artifact.Head) (*realise
 			r.points, r.components = append(r.points, p), all
 		}
 		if b := v.balanceOf(table); len(b.components) > 0 {
+			for _, c := range b.components {
+				c.Requests = nil // they take more memory than the rest
+			}
 			r.balances = append(r.balances, b)
 		}
 	}

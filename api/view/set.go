@@ -20,6 +20,9 @@ import (
 
 // set holds the forecasts and decisions of one run of inference, as JSON in a spool.
 type set struct {
+	// shipped and trained say which networks the newest decisions use.
+	shipped, trained bool
+
 	number uint64
 	Run    string
 	Now    time.Time
@@ -133,8 +136,9 @@ func (v *View) loadSet(ctx context.Context, head artifact.Head) (_ *set, err err
 		at := &s.decisions[len(s.decisions)-1]
 		ahead[at.component] = replicas.NewOutlook(d, schemas.DefaultStep, schemas.DefaultHorizon)
 		s.newest = append(s.newest, Newest{
-			Component: v.names.name(at.component), Mode: d.Policy.Mode, Reason: at.reason, Floor: d.MinReplicas, Own: d.Policy.MinReplicas, Moves: d.Moves, Applied: d.Applied, Made: d.Time, Expires: d.Expires,
+			Component: v.names.name(at.component), Mode: d.Policy.Mode, Reason: at.reason, Floor: d.MinReplicas, Own: d.Policy.MinReplicas, Moves: d.Moves, Applied: d.Applied, Short: d.Shortage != nil, Made: d.Time, Expires: d.Expires,
 		})
+		s.shipped, s.trained = s.shipped || d.Model == shippedSum(), s.trained || d.Model != "" && d.Model != shippedSum()
 		data, err := json.Marshal(wire.NewDecision(d).Summary())
 		if err != nil {
 			return schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", d.Component, err)

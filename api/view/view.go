@@ -48,6 +48,7 @@ type View struct {
 	names     names
 	archive   archive
 	histories histories
+	detailing sync.Mutex // held while all models of a training are in memory
 
 	refreshing sync.Mutex
 	skip       map[schemas.Pipeline]uint64 // damaged heads
@@ -68,6 +69,7 @@ type content struct {
 	models    *trained
 	realised  *realised
 	today     *today
+	saved     savedDays
 }
 
 // State is the age of the data and the state of the store.
@@ -82,6 +84,8 @@ type State struct {
 	// and Models the end of the training data of the current models. They are zero if there
 	// is no such data yet.
 	Samples, Forecast, Models time.Time
+	// Shipped says that the newest decisions use the network that ships with the program, and no other.
+	Shipped bool
 	// Heads are the numbers of the current heads.
 	Heads map[schemas.Pipeline]uint64
 }
@@ -200,6 +204,11 @@ func (v *View) refresh(ctx context.Context) error {
 			errs = append(errs, err)
 		}
 	}
+	if len(errs) == 0 {
+		if err := v.loadSaved(ctx, &c); err != nil {
+			errs = append(errs, err)
+		}
+	}
 	v.current.Store(&c)
 	if old.forecasts != nil && old.forecasts != c.forecasts {
 		old.forecasts.spool.close()
@@ -266,7 +275,7 @@ func (v *View) State() State {
 		schemas.ForecastsHead: c.forecasts.Number(), schemas.SamplesHead: headNumber(c.samples), schemas.ModelsHead: c.models.Number(),
 	}
 	if c.forecasts != nil {
-		s.Forecast = c.forecasts.Now
+		s.Forecast, s.Shipped = c.forecasts.Now, c.forecasts.shipped && !c.forecasts.trained
 	}
 	if c.samples != nil {
 		s.Samples = c.samples.Manifest.To

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"encoding/json"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -111,4 +112,20 @@ type ComponentAccuracy struct {
 	MAE        float64          `json:"mae" doc:"The mean absolute error of the median, in cores, bytes, or the unit of the metric"`
 	Naive      float64          `json:"naive" doc:"The mean absolute error of seasonal naive"`
 	Accuracy   *int32           `json:"accuracy,omitempty" minimum:"0" maximum:"100" doc:"100 x (1 - mae / mean usage), at least 0, in percent, as in the status of a ScalingPolicy; absent if it is unknown, as for a backtest"`
+}
+
+// ModelDetail is an entry of the list of accepted models, with its models and their scores.
+type ModelDetail struct {
+	ModelEntry
+	Models    []json.RawMessage `json:"models" doc:"The stored record of each shard, without the scores of single series"`
+	Standings []Standing        `json:"standings"`
+}
+
+// Standing is the accuracy of one forecaster in one part of the next day.
+type Standing struct {
+	Forecaster string  `json:"forecaster"`
+	Steps      string  `json:"steps" example:"1-4"`
+	RelLoss    float64 `json:"relLoss" doc:"The pinball loss divided by that of repeating the day before, as the geometric mean of all series"`
+	RelMAE     float64 `json:"relMAE" doc:"The same for the mean absolute error"`
+	Series     int     `json:"series"`
 }

@@ -48,5 +48,5 @@ type OfResource struct {
 type Stretch struct {
 	From  time.Time `query:"from" doc:"The start of the first bucket. The default is one day before to"`
 	To    time.Time `query:"to" doc:"The end of the last bucket, at most 31 days after from. The default is now"`
-	Alone bool      `query:"alone" doc:"Whether to add the replicas that the autoscaler alone would have had"`
+	Alone bool      `query:"alone" doc:"Whether to add the replicas that the autoscaler alone would have had, and the floor of each minute"`
 }

@@ -10,6 +10,7 @@ type Status struct {
 	Speed     float64   `json:"speed" doc:"The speed of that clock: 1, except in a simulation. 0 means that it stands still"`
 	Simulated bool      `json:"simulated,omitempty" doc:"Whether cluster and clock are simulated, as in a demonstration"`
 	User      string    `json:"user,omitempty" doc:"The name of the caller; absent if the server does not ask for it"`
+	SignedIn  bool      `json:"signedIn,omitempty" doc:"Whether the caller is known by a login, and not by a token"`
 	Write     bool      `json:"write" doc:"Whether the caller may change policies and start runs"`
 	Freshness Freshness `json:"freshness"`
 	Store     Store     `json:"store"`
@@ -25,9 +26,10 @@ type Clock struct {
 
 // Freshness is the age of the data. An absent time means that there is no such data yet.
 type Freshness struct {
-	Samples  *time.Time `json:"samples,omitempty" doc:"The end of the newest samples"`
-	Forecast *time.Time `json:"forecast,omitempty" doc:"The time of the newest forecasts"`
-	Model    *time.Time `json:"model,omitempty" doc:"The end of the training data of the current models"`
+	Samples      *time.Time `json:"samples,omitempty" doc:"The end of the newest samples"`
+	Forecast     *time.Time `json:"forecast,omitempty" doc:"The time of the newest forecasts"`
+	Model        *time.Time `json:"model,omitempty" doc:"The end of the training data of the current models"`
+	ShippedModel bool       `json:"shippedModel,omitempty" doc:"Whether the newest decisions use the network that ships with the program, because no training has found a better one"`
 }
 
 // Store says whether the store answers.

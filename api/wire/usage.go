@@ -32,8 +32,19 @@ type History struct {
 	Step        string      `json:"step" doc:"The length of a bucket" example:"15m0s"`
 	StepSeconds int         `json:"stepSeconds" example:"900"`
 	Buckets     []Bucket    `json:"buckets" nullable:"false" doc:"The buckets with measured usage, in ascending order. A missing bucket means unknown usage, and never 0"`
+	Minutes     *Minutes    `json:"minutes,omitempty" doc:"How the component was scaled; absent unless alone is asked for, and for times more than eight days ago"`
 	Lost        bool        `json:"lost,omitempty" doc:"Whether samples are missing because a file is damaged"`
 	Stale
+}
+
+// Minutes says how a component was scaled, with a number for each minute.
+type Minutes struct {
+	From     time.Time `json:"from" doc:"The first minute"`
+	Floor    []int32   `json:"floor" nullable:"false" doc:"The number that the autoscaler had or, in mode Shadow, would have had; -1 if it is unknown"`
+	Replicas []int32   `json:"replicas" nullable:"false" doc:"The number of pods; -1 if it is unknown"`
+	Compared int       `json:"compared" doc:"The number of minutes that could be replayed. Of the others, it is unknown whether they were bad"`
+	Bad      []int     `json:"bad,omitempty" doc:"The bad minutes with self-scaling, counted from the first minute"`
+	BadAlone []int     `json:"badAlone,omitempty" doc:"The bad minutes with the autoscaler alone"`
 }
 
 // Bucket is the usage of one component in one bucket, summed over its pods.

@@ -287,6 +287,27 @@ access:
   # have permissions in the REST interface only. Bind the Role of the same name to people who may use them.
   accounts: true
 
+# The login to the page, through the OIDC provider that the cluster trusts.
+login:
+  # -- URL of the provider. Empty means that there is no login.
+  issuer: ""
+  # -- A client of the provider whose ID tokens the cluster accepts.
+  clientID: ""
+  # -- URL of the page, as browsers see it. The client must allow redirects to /login/callback below it.
+  url: ""
+  # -- Scopes besides openid. They must give the claims that the cluster takes user and groups from.
+  scopes: [email, profile, groups]
+  # -- Secret with sessionKey, at least 32 random characters, and, if the provider needs them,
+  # clientSecret and ca.crt. It is read at the start.
+  existingSecret: ""
+
+prices:
+  # -- The prices of a CPU core and of a GiB of memory for an hour. They turn savings into money.
+  coreHour: 0
+  gibHour: 0
+  # -- The name of the currency, such as EUR.
+  currency: ""
+
 # The REST interface and the page.
 api:
   enabled: true

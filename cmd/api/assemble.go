@@ -24,6 +24,7 @@ import (
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterservices"
 	"github.com/self-scaling/self-scaling/cmd/internal/engine"
+	"github.com/self-scaling/self-scaling/cmd/internal/login"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/controller/installation"
@@ -88,7 +89,7 @@ func assemble(ctx context.Context, o *options, at net.Addr, registry *prometheus
 	c := api.Config{
 		View: shown, Services: services, TrainValues: services, Submitter: runs.Submitter(e.Submitter), Pipelines: e.Pipelines,
 		Records: records{record.NewReader(store)}, Sweep: sweep(o.store, drivers, config), Rollback: rollBack(o.store, drivers), Workflow: link(o, config), Page: web.Handler(""),
-		Name: "self-scaling", Version: programVersion(), Limits: api.Limits{Reads: o.reads, Writes: o.writes}, Metrics: registry, Log: log,
+		Name: "self-scaling", Version: programVersion(), Limits: api.Limits{Reads: o.reads, Writes: o.writes}, Prices: o.page.Prices, Metrics: registry, Log: log,
 	}
 	switch o.auth {
 	case authKubernetes:
@@ -98,6 +99,9 @@ func assemble(ctx context.Context, o *options, at net.Addr, registry *prometheus
 			return nil, closeAll, err
 		}
 		c.Access = access.NewCache(kubernetes.New(asking.Dynamic, client.TokenKeys, o.audience), clock.RealClock{})
+		if c.Login, err = login.New(o.page.Login, kubernetes.New(asking.Dynamic, nil, ""), log); err != nil {
+			return nil, closeAll, err
+		}
 	case authNone:
 		log.Warn("every caller of this address has all permissions (-auth none)", "address", at.String())
 		c.Hosts = hosts(at)

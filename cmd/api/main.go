@@ -26,6 +26,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterflags"
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
 	"github.com/self-scaling/self-scaling/cmd/internal/memory"
+	"github.com/self-scaling/self-scaling/cmd/internal/pageflags"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/controller/installation"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -76,6 +77,7 @@ func program(args []string, stdout, stderr io.Writer) int {
 // options are the flags.
 type options struct {
 	clusterflags.Flags
+	page            pageflags.Flags
 	log             command.Log
 	store, config   string
 	listen, metrics string
@@ -107,6 +109,7 @@ func (o *options) flags() *flag.FlagSet {
 	f.StringVar(&o.controllerToken, "controller-token", delegate.TokenPath, "`file` with the token for it")
 	f.Float64Var(&o.reads, "rate-reads", 0, "reads a second that each caller may make for long (default 5000; -1: no limit)")
 	f.Float64Var(&o.writes, "rate-writes", 0, "changes a second that each caller may make for long (default 50; -1: no limit)")
+	o.page.Register(f)
 	o.log.Register(f)
 	f.BoolVar(&o.version, "version", false, "print the version and end")
 	return f
@@ -131,7 +134,7 @@ func (o *options) validate() error {
 	case o.argoUI != "" && !strings.HasPrefix(o.argoUI, "http://") && !strings.HasPrefix(o.argoUI, "https://"):
 		return schemas.Errorf(schemas.CodeInvalidConfig, "flag -argo-ui must be a URL as https://argo.example.org, but is %q", o.argoUI)
 	}
-	return nil
+	return o.page.Validate(o.auth == authKubernetes)
 }
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {

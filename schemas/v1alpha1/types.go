@@ -55,6 +55,8 @@ const (
 	// ConditionConflict is True where somebody else owns the number of replicas
 	// of a component, so that it is left alone.
 	ConditionConflict = "Conflict"
+	// ConditionMaxReplicasTooLow is there, and True, while a component has a warning about that.
+	ConditionMaxReplicasTooLow = "MaxReplicasTooLow"
 )
 
 // ScalingPolicyStatus is what became of the policy. It belongs to the
@@ -108,6 +110,8 @@ type ComponentStatus struct {
 	Message string         `json:"message,omitempty"`
 	// LiveMessage has the reading that asks for the floor, if that is a live floor in mode Shadow.
 	LiveMessage string `json:"liveMessage,omitempty"`
+	// Warning says that the forecast of the next day needs more than maxReplicas.
+	Warning string `json:"warning,omitempty"`
 	// Advice says that another target of the autoscaler would be better.
 	Advice string `json:"advice,omitempty"`
 	// NextFloor is the next floor that is announced, as in "20 at Fri 18:00".

@@ -33,11 +33,9 @@ func (c *collectors) Unregister(prometheus.Collector) bool { return false }
 // description is how client_golang spells one.
 var description = regexp.MustCompile(`fqName: "([a-z_]+)".*variableLabels: {([a-z,]*)}`)
 
-// series returns the names of the metrics that our programs have, and the labels of
-// each.
-func series(t *testing.T) map[string][]string {
+// descriptions returns those of all metrics that our programs have.
+func descriptions(t *testing.T) <-chan *prometheus.Desc {
 	t.Helper()
-	out := map[string][]string{}
 	all := &collectors{controller.NewMetrics(0)}
 	apitest.New(t, nil, func(c *api.Config) { c.Metrics = all })
 	metered.Drivers(nil, all)
@@ -49,7 +47,14 @@ func series(t *testing.T) map[string][]string {
 			c.Describe(ch)
 		}
 	}()
-	for d := range ch {
+	return ch
+}
+
+// series returns the names of these metrics, and the labels of each.
+func series(t *testing.T) map[string][]string {
+	t.Helper()
+	out := map[string][]string{}
+	for d := range descriptions(t) {
 		m := description.FindStringSubmatch(d.String())
 		if m == nil {
 			t.Fatalf("description %s is not understood", d)

@@ -39,6 +39,8 @@ controller: {priorityClassName: high, nodeSelector: {disk: ssd}, tolerations: [{
 calendars: [{ics: "BEGIN:VCALENDAR\nEND:VCALENDAR\n"}, {service: shop, kind: events, configMap: sales, key: autumn.ics}, {kind: holidays, configMap: holidays}]
 timeZones: [{zone: Europe/Madrid}, {service: shop, zone: Asia/Tokyo}]
 access: {audience: scaling.example.org}
+login: {issuer: "https://id.example.org", clientID: kubernetes, url: "https://scaling.example.org", existingSecret: login}
+prices: {coreHour: 0.03, gibHour: 0.004, currency: EUR}
 api: {argoUI: "https://argo.example.org", tls: {existingSecret: api-tls}}
 networkPolicy: {enabled: true, ingressFrom: [{namespaceSelector: {}}]}
 ingress: {enabled: true, className: nginx, annotations: {a.example/b: c}, hosts: [scaling.example.org], tls: [{secretName: scaling-tls, hosts: [scaling.example.org]}], from: [{namespaceSelector: {}}]}

@@ -22,6 +22,7 @@ var others = map[string]string{
 	"schedules.collect": "{suspend: true}", "schedules.infer": "{suspend: true}",
 	"schedules.timezone": "Europe/Madrid", "networkPolicy.ingressFrom": "[{podSelector: {}}]",
 	"api.service.type": "NodePort", "metrics.serviceMonitor.interval": "7s", "api.argoUI": "https://argo.example",
+	"login.issuer": "https://other.example", "login.url": "https://other.example", "login.scopes": "[email]",
 	"standalone.persistence.size": "7Gi", "tracing.endpoint": "http://other:4318",
 	"ingress.hosts": "[other.example]", "ingress.tls": "[{secretName: other, hosts: [other.example]}]", "ingress.from": "[{podSelector: {}}]",
 }

@@ -303,7 +303,7 @@ func (p *tab) shoot(name string) {
 }
 
 // accessible lets axe-core look at the page as it is now, and fails the test for
-// what it calls serious or critical.
+// whatever it finds.
 func (p *tab) accessible() {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
@@ -324,11 +324,7 @@ func (p *tab) accessible() {
 	}
 	for _, v := range result.Violations {
 		for _, n := range v.Nodes {
-			if v.Impact == "serious" || v.Impact == "critical" {
-				p.t.Errorf("axe-core, %s: %s (%s): %s\n%s", v.Impact, v.Help, v.ID, n.HTML, n.FailureSummary)
-			} else {
-				p.t.Logf("axe-core, %s: %s (%s): %s", v.Impact, v.Help, v.ID, n.HTML)
-			}
+			p.t.Errorf("axe-core, %s: %s (%s): %s\n%s", v.Impact, v.Help, v.ID, n.HTML, n.FailureSummary)
 		}
 	}
 }

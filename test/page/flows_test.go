@@ -190,6 +190,8 @@ func TestComponent(t *testing.T) {
 		t.Fatal(err)
 	}
 	newest := history.Buckets[len(history.Buckets)-1]
+	p.click("summary", "Show the steps")
+	p.sees("What must be served")
 	p.click("summary", "Show as a table")
 	p.until("the table has a day before now and a day after", `document.querySelectorAll('.as-table tbody tr').length > 185`)
 	var row []string
@@ -504,7 +506,7 @@ func TestDemonstration(t *testing.T) {
 	p.until("minutes pass in seconds", fmt.Sprintf(clock+` !== %q`, before))
 	p.shoot("demonstration")
 	p.click("button", "Pause")
-	p.until("it can go on", `[...document.querySelectorAll('button')].some(b => b.textContent === 'Go on')`)
+	p.until("it can go on", `[...document.querySelectorAll('button')].some(b => b.textContent === 'Resume')`)
 	_, first := w.ask("GET", "v1/status", "", nil)
 	p.until("the page has the server's time", clock)
 	_, second := w.ask("GET", "v1/status", "", nil)
@@ -578,10 +580,10 @@ func TestStory(t *testing.T) {
 		says         []string
 	}{
 		{"in Auto", sum(2, 205, 890), sum(1, 900, 1), []string{
-			"685 minutes short of pods avoided", "209 replica-hours spent, 25 saved.", "77 % fewer minutes short of pods", "410 instead of 1,780 in the last 2 days."}},
-		{"in Shadow", sum(0, 0, 0), sum(1, 10, 40), []string{"75 % fewer minutes short of pods", "20 instead of 80 in the last 2 days, if floors were written."}},
-		{"worse", sum(1, 40, 10), sum(0, 0, 0), []string{"60 minutes more short of pods than without floors"}},
-		{"nothing to avoid", sum(1, 0, 0), sum(0, 0, 0), []string{"Never short of pods"}},
+			"685 fewer bad minutes", "At a cost of 184 replica-hours.", "77 % fewer bad minutes", "410 instead of 1,780 in the last 2 days."}},
+		{"in Shadow", sum(0, 0, 0), sum(1, 10, 40), []string{"75 % fewer bad minutes", "20 instead of 80 in the last 2 days, if floors were written."}},
+		{"worse", sum(1, 40, 10), sum(0, 0, 0), []string{"60 more bad minutes than without floors"}},
+		{"nothing to avoid", sum(1, 0, 0), sum(0, 0, 0), []string{"No bad minute"}},
 		{"nothing known", sum(0, 0, 0), sum(0, 0, 0), []string{"Nothing to judge yet"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -76,10 +76,10 @@ func TestWords(t *testing.T) {
 		{"and not across a gap", `h.valueAt({stepped: true, values: [2, null, undefined, 5]}, 2, String)`, "–"},
 
 		{"a reason that the page does not know", `w.reason('NewIdea').title`, "New Idea"},
-		{"a floor that moved", `w.floorChange({previousReplicas: 2, minReplicas: 5})`, "2 → 5"},
+		{"a floor that moved", `w.planned({time: '2026-07-03T18:00:00Z', minReplicas: 5, moves: [{from: '2026-07-03T18:00:00Z', minReplicas: 2}, {from: '2026-07-03T18:20:00Z', minReplicas: 1}]})`, "2–5"},
 		{"an announced floor", `w.nextFloor({name: 'Sale', minReplicas: 20, start: '2026-07-03T18:00:00Z', end: '2026-07-03T23:00:00Z'}, 'utc')`, "at least 20 replicas, Fri 3 Jul 18:00 to 23:00"},
 		{"an announced multiple", `w.nextFloor({name: 'Sale', times: 3, start: '2026-07-03T18:00:00Z', end: '2026-07-03T23:00:00Z'}, 'utc')`, "at least 3 times the usual, Fri 3 Jul 18:00 to 23:00"},
-		{"a first floor", `w.floorChange({minReplicas: 5})`, "5"},
+		{"a first floor", `w.planned({minReplicas: 5})`, "5"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var got any
@@ -144,7 +144,7 @@ func TestExplanation(t *testing.T) {
 		{"largest", "The largest counts", 0, 10, false},
 		{"clamp", "Your maxReplicas", 10, 8, false},
 		{"clamp", "Largest rise at once", 8, 6, false},
-		{"outcome", "Floor raised", 0, 6, false},
+		{"outcome", "Rise planned", 0, 6, false},
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("steps:\n%v, want\n%v", got, want)

@@ -18,6 +18,7 @@ import (
 var views = []struct{ name, hash, ready string }{
 	{"components", "#/", `document.querySelectorAll('.list.components tr.row a').length >= 14 && (innerWidth < 1080 || document.querySelector('.spark path')) && (innerWidth > 760 || document.querySelector('.spark-place').offsetHeight) && document.querySelector('.story section')`},
 	{"component", "#/components/shop/checkout/api", `document.querySelectorAll('.plot canvas').length === 2 && document.querySelector('.explanation .clamp, .explanation .unlimited')`},
+	{"savings", "#/savings", `document.querySelector('.plot canvas') && document.querySelector('.list.savings a')`},
 	{"decisions", "#/decisions", `document.querySelectorAll('.list.decisions a').length > 50`},
 	{"runs", "#/runs", `document.querySelector('.list.runs a')`},
 	{"run", "#/runs/infer-1", `document.querySelector('.list.steps') && document.body.innerText.includes('Succeeded')`},
@@ -27,9 +28,10 @@ var views = []struct{ name, hash, ready string }{
 }
 
 // Every view, in both colours and both widths: nothing in the console, nothing
-// serious for axe-core, and nothing wider than the window.
+// for axe-core, and nothing wider than the window.
 func TestViews(t *testing.T) {
 	w := newWorld(t, setup{})
+	w.saved(6)
 	if _, err := w.submitter.Submit(t.Context(), workflows.Request{Pipeline: "infer", RunID: "infer-1"}); err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +45,7 @@ func TestViews(t *testing.T) {
 		}{
 			{"light", desk},
 			{"dark", look{width: 1280, height: 900, dark: true}},
-			{"narrow", look{width: 360, height: 740}},
+			{"narrow", look{width: 390, height: 844}},
 			{"narrow-dark", look{width: 360, height: 740, dark: true}},
 		} {
 			t.Run(v.name+" "+l.name, func(t *testing.T) {
@@ -121,4 +123,14 @@ func TestStates(t *testing.T) {
 			p.shoot("state-" + strings.ReplaceAll(tt.name, " ", "-"))
 		})
 	}
+}
+
+func TestAShortageIsShown(t *testing.T) {
+	w := newWorld(t, setup{})
+	w.gate.changes("/v1/components/shop/checkout/api", func(c map[string]any) {
+		c["decision"].(map[string]any)["shortage"] = wire.Shortage{Replicas: 26, Allowed: 20, From: noon.Add(time.Hour)}
+	})
+	p := newTab(t, desk)
+	p.open(w.url + "#/components/shop/checkout/api")
+	p.sees("Your maxReplicas of 20 is too low from Fri 22 Oct 16:00: the forecast needs up to 26 pods.")
 }

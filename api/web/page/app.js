@@ -15,13 +15,16 @@ import {Component} from './views/component.js';
 import {Decisions} from './views/decisions.js';
 import {Run, Runs} from './views/runs.js';
 import {Accuracy} from './views/accuracy.js';
+import {Savings} from './views/savings.js';
+import {SignIn, SignOut} from './views/signin.js';
 
-const tabs = [['components', 'Components'], ['decisions', 'Decisions'], ['runs', 'Runs'], ['accuracy', 'Accuracy']];
+const tabs = [['components', 'Components'], ['savings', 'Savings'], ['decisions', 'Decisions'], ['runs', 'Runs'], ['accuracy', 'Accuracy']];
 
 function route() {
   const {segments: [view = '', ...rest]} = address.read();
   if (view === '' || (view === 'components' && rest.length === 0)) return {tab: 'components', view: html`<${Components} />`};
   if (view === 'components' && rest.length === 3) return {tab: view, view: html`<${Component} key=${rest.join('/')} id=${model.parse(rest)} />`};
+  if (view === 'savings' && rest.length === 0) return {tab: view, view: html`<${Savings} />`};
   if (view === 'decisions' && rest.length === 0) return {tab: view, view: html`<${Decisions} />`};
   if (view === 'runs' && rest.length === 0) return {tab: view, view: html`<${Runs} />`};
   if (view === 'runs' && rest.length === 1) return {tab: view, view: html`<${Run} key=${rest[0]} id=${rest[0]} />`};
@@ -58,7 +61,7 @@ function App() {
     ${status.data?.paused && html`<div class="banner warn" role="status"><b>All services are paused.</b> Your HPAs work alone, whatever the modes are.</div>`}
     <${Banners} status=${status} />
     ${status.data?.simulated && html`<${Simulation} status=${status.data} changed=${status.refresh} />`}
-    <main tabindex="-1" id="main">${denied ? html`<${SignIn} retry=${status.refresh} refused=${client.hasToken()} />`
+    <main tabindex="-1" id="main">${denied ? html`<${SignIn} retry=${status.refresh} login=${status.error.login} again=${status.data?.signedIn} />`
       : status.loading ? html`<${Loading} rows=${8} />` : view}</main>
     <footer><span>self-scaling ${status.data?.version ?? ''}</span><a href=${client.link('api-export')}>API description</a></footer>
     <${Toasts} />`;
@@ -73,7 +76,7 @@ function Header({tab, status, changed}) {
       <${Pause} paused=${status?.paused} changed=${changed} />
       <${Freshness} status=${status} />
       <${Clock} status=${status} />
-      <${Settings} />
+      <${Settings} status=${status} />
     </div>
   </header>`;
 }
@@ -100,7 +103,7 @@ function Simulation({status, changed}) {
   const options = speeds.some(s => s.value === before.current) ? speeds : [...speeds, {value: before.current, label: `×${before.current}`}];
   return html`<section class="simulation" aria-label="Demonstration">
     <p><b>Demonstration:</b> a simulated cluster with the recorded usage of real workloads. Try anything: nothing can break.</p>
-    <div><button type="button" class=${paused ? 'primary' : ''} onClick=${() => run(paused ? before.current : 0)}>${paused ? 'Go on' : 'Pause'}</button>
+    <div><button type="button" class=${paused ? 'primary' : ''} onClick=${() => run(paused ? before.current : 0)}>${paused ? 'Resume' : 'Pause'}</button>
       <${Choice} small label="Speed" value=${paused ? null : status.speed} onChoose=${run} options=${options} /></div>
   </section>`;
 }
@@ -114,14 +117,15 @@ function Freshness({status}) {
   const ages = [
     {name: 'Data', at: status.freshness.samples, limit: 45 * 60e3},
     {name: 'Forecast', at: status.freshness.forecast, limit: 45 * 60e3},
-    {name: 'Model', at: status.freshness.model, limit: 30 * 3600e3},
+    {name: 'Training', at: status.freshness.model, limit: 30 * 3600e3},
   ].map(a => ({...a, at: format.instant(a.at)})).map(a => ({...a, old: a.at !== null && now - a.at > a.limit}));
-  const chief = ages.find(a => a.old) ?? ages[0]; // what a narrow screen shows
-  return html`<span class="fresh">${ages.map(a => html`<span key=${a.name} class=${a === chief ? 'chief' : ''}>
-    <${Badge} look=${a.at === null ? 'quiet' : a.old ? 'warn' : 'good'}>${a.name} ${a.at === null ? 'never' : format.ago(a.at, now)}<//></span>`)}</span>`;
+  const a = ages.find(x => x.old) ?? ages[0];
+  const age = x => `${x.name} ${x.at === null ? 'never' : format.ago(x.at, now)}`;
+  return html`<span class="fresh"><${Badge} look=${a.at === null ? 'quiet' : a.old ? 'warn' : 'good'} title=${ages.map(age).join(', ')}>${age(a)}<//>
+    ${status.freshness.shippedModel && html`<${Badge} title="Forecasts use the network that ships with self-scaling: no training on your usage has found a better one">Shipped model<//>`}</span>`;
 }
 
-function Settings() {
+function Settings({status}) {
   const {theme, zone} = settings.useSettings();
   const menu = useRef();
   useEffect(() => {
@@ -144,7 +148,7 @@ function Settings() {
       <${Choice} small label="Colours" value=${theme} onChoose=${v => settings.set({theme: v})} options=${[{value: 'system', label: 'System'}, {value: 'light', label: 'Light'}, {value: 'dark', label: 'Dark'}]} />
       <p class="menu-title">Times in</p>
       <${Choice} small label="Times in" value=${zone} onChoose=${v => settings.set({zone: v})} options=${[{value: 'local', label: `Local (${format.zoneName('local')})`}, {value: 'utc', label: 'UTC'}]} />
-      ${client.hasToken() && html`<p><button type="button" onClick=${() => { client.setToken(''); location.reload(); }}>Forget the token</button></p>`}
+      <${SignOut} status=${status} />
     </div>
   </details>`;
 }
@@ -160,24 +164,6 @@ function Banners({status}) {
     return html`<div class="banner warn" role="alert"><b>The store cannot be read${store.since ? ` since ${format.clock(format.instant(store.since), zone)}` : ''}.</b> What you see was read before that. Floors that are set hold until they expire; your HPAs go on by themselves.${store.message ? html` <span class="detail-text">${store.message.split('\n', 1)[0]}</span>` : ''}</div>`;
   }
   return null;
-}
-
-function SignIn({retry, refused}) {
-  const [text, setText] = useState('');
-  const enter = e => {
-    e.preventDefault();
-    client.setToken(text);
-    retry();
-  };
-  return html`<form class="card sign-in" onSubmit=${enter}>
-    <h1>Sign in</h1>
-    <p>This API wants a Kubernetes token. It is kept until this tab is closed and sent to this server only.</p>
-    <label for="token">Token</label>
-    <input id="token" type="password" autocomplete="off" value=${text} onInput=${e => setText(e.currentTarget.value)} />
-    ${refused && html`<p class="bad-text" role="alert">The token was not accepted.</p>`}
-    <p class="sub">For example: <code>kubectl create token NAME --audience self-scaling --duration 8h</code></p>
-    <div class="dialog-actions"><button class="primary" type="submit" disabled=${text.trim() === ''}>Sign in</button></div>
-  </form>`;
 }
 
 const place = document.getElementById('page');

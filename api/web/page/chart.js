@@ -15,7 +15,10 @@ import {useColours, useSettings} from './settings.js';
 //   width, dash, stepped, points
 //   below   the index of the line down to which the space is filled
 //   hidden  kept out of the legend (the other edge of a band)
+//   dot     it is a single point
+//   last    its last value is written beside it, and in the legend
 //   also    a function of the index that adds to the legend's value
+// Marks are rows of minutes above the lines, each with label, times and colour.
 
 // colour resolves a custom property, which may depend on the theme.
 function colour(probe, name) {
@@ -32,15 +35,16 @@ function translucent(rgb, alpha) {
 // stand below each other.
 const gutter = 58;
 
-export function Chart({label, times, lines, from, to, now, height, write, sync, whole}) {
+export function Chart({label, times, lines, marks = [], from, to, now, height, write, sync, whole, utc}) {
   const place = useRef();
   const plot = useRef();
   const [cursor, setCursor] = useState(null);
-  const {zone} = useSettings();
+  const chosen = useSettings().zone;
+  const zone = utc ? 'utc' : chosen;
   const colours = useColours();
-  const shape = lines.map(l => [l.label, l.colour, l.width, l.dash, l.stepped, l.below, l.points].join()).join(';');
+  const shape = lines.map(l => [l.label, l.colour, l.width, l.dash, l.stepped, l.below, l.points].join()).join(';') + marks.length;
   const state = useRef({});
-  state.current = {now, from, to, write};
+  state.current = {now, from, to, write, marks, lines};
 
   useLayoutEffect(() => {
     const probe = place.current;
@@ -52,7 +56,7 @@ export function Chart({label, times, lines, from, to, now, height, write, sync, 
     const options = {
       width: Math.max(160, probe.clientWidth),
       height,
-      padding: [10, 16, 0, 0],
+      padding: [10 + markRow * marks.length, 16, 0, 0],
       legend: {show: false},
       tzDate: seconds => (zone === 'utc' ? uPlot.tzDate(new Date(seconds * 1000), 'Etc/UTC') : new Date(seconds * 1000)),
       cursor: {
@@ -75,13 +79,15 @@ export function Chart({label, times, lines, from, to, now, height, write, sync, 
         stroke: l.width === 0 ? undefined : colour(probe, l.colour),
         width: l.width ?? 1.5,
         dash: l.dash,
-        points: {show: l.points ?? false, size: 6, fill: l.width === 0 ? undefined : colour(probe, l.colour)},
+        points: {show: l.points ?? false, size: l.dot ? 9 : 6, fill: l.width === 0 ? undefined : colour(probe, l.colour)},
         paths: l.stepped ? uPlot.paths.stepped({align: 1}) : undefined,
       }))],
       bands: lines.flatMap((l, i) => (l.below === undefined ? [] : [{series: [i + 1, l.below + 1], fill: translucent(colour(probe, l.colour), 0.16)}])),
       hooks: {
         drawClear: [u => shadeFuture(u, state.current.now, colour(probe, 'future'))],
-        draw: [u => (whole ? drawNow(u, state.current.now, marker) : markNow(u, state.current.now, marker, font))],
+        draw: [u => (whole ? drawNow(u, state.current.now, marker) : markNow(u, state.current.now, marker, font)),
+          u => state.current.marks.forEach((m, row) => drawMarks(u, m.times, row, colour(probe, m.colour))),
+          u => state.current.lines.forEach((l, i) => l.last && drawLast(u, i + 1, colour(probe, l.colour), colour(probe, 'surface'), font))],
         setCursor: [u => setCursor(u.cursor.idx ?? null)],
       },
     };
@@ -115,7 +121,7 @@ export function Chart({label, times, lines, from, to, now, height, write, sync, 
   }, [times, lines, from, to, now]);
 
   return html`<figure class="chart" aria-label=${label}>
-    <${Legend} lines=${lines} times=${times} at=${cursor} write=${write} zone=${zone} />
+    <${Legend} lines=${lines} marks=${marks} times=${times} at=${cursor} write=${write} zone=${zone} />
     <div class="plot" ref=${place} aria-hidden="true" />
   </figure>`;
 }
@@ -173,6 +179,36 @@ function shadeFuture(u, now, fill) {
   u.ctx.restore();
 }
 
+// markRow is the height of a row of marks.
+const markRow = 9;
+
+function drawMarks(u, times, row, fill) {
+  const ratio = devicePixelRatio;
+  u.ctx.save();
+  u.ctx.fillStyle = fill;
+  for (const t of times.filter(x => x >= u.scales.x.min && x < u.scales.x.max)) {
+    const x = u.valToPos(t, 'x', true);
+    u.ctx.fillRect(x, (4 + row * markRow) * ratio, Math.max(2 * ratio, u.valToPos(t + 60, 'x', true) - x), (markRow - 2) * ratio);
+  }
+  u.ctx.restore();
+}
+
+function drawLast(u, series, fill, ground, font) {
+  const i = u.data[series]?.findLastIndex(Number.isFinite);
+  if (!(u.data[0][i] >= u.scales.x.min && u.data[0][i] <= u.scales.x.max)) return;
+  const [ratio, value, {ctx}] = [devicePixelRatio, u.data[series][i], u];
+  const [x, y] = [u.valToPos(u.data[0][i], 'x', true), u.valToPos(value, 'y', true)];
+  ctx.save();
+  Object.assign(ctx, {fillStyle: fill, strokeStyle: ground, lineWidth: 4 * ratio, textAlign: 'left', textBaseline: 'bottom', font: font.replace(/[\d.]+px/, `700 ${13 * ratio}px`)});
+  ctx.setLineDash([]);
+  ctx.beginPath();
+  ctx.arc(x, y, 4.5 * ratio, 0, 2 * Math.PI);
+  ctx.fill();
+  ctx.strokeText(value, x + 6 * ratio, y - 2 * ratio);
+  ctx.fillText(value, x + 6 * ratio, y - 2 * ratio);
+  ctx.restore();
+}
+
 // drawNow draws the line between what was and what will be, and returns where.
 function drawNow(u, now, stroke) {
   if (!now) return null;
@@ -207,13 +243,14 @@ function markNow(u, now, stroke, font) {
 }
 
 // Legend names the lines and tells their values under the cursor.
-function Legend({lines, times, at, write, zone}) {
+function Legend({lines, marks, times, at, write, zone}) {
   const d = at === null || times[at] === undefined ? null : new Date(times[at] * 1000);
   return html`<figcaption class="legend">
     ${lines.map((l, i) => l.hidden ? null : html`<span class="key" key=${i}>
-      <span class=${`swatch ${l.below !== undefined ? 'area' : l.dash ? 'dashed' : ''} c-${l.colour}`} aria-hidden="true" />${l.label}
-      <b class=${`num ${l.below === undefined ? '' : 'two'}`}>${d ? (l.tell ? l.tell(at) : valueAt(l, at, write)) : ''}</b>
+      <span class=${`swatch ${l.below !== undefined ? 'area' : l.dot ? 'dot' : l.dash ? 'dashed' : ''} c-${l.colour}`} aria-hidden="true" />${l.label}
+      <b class=${`num ${l.below === undefined ? '' : 'two'}`}>${d ? (l.tell ? l.tell(at) : valueAt(l, at, write)) : l.last || l.dot ? write(l.values.findLast(Number.isFinite)) : ''}</b>
     </span>`)}
+    ${marks.map(m => html`<span class="key" key=${m.label}><span class=${`swatch tick c-${m.colour}`} aria-hidden="true" />${m.label}<b class="num">${m.times.length}</b></span>`)}
     <span class="when num">${d ? format.dayAndClock(d, zone) : ''}</span>
   </figcaption>`;
 }

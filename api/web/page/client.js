@@ -82,7 +82,8 @@ async function problem(answer) {
     detail = text.length < 300 && !text.trimStart().startsWith('<') ? text.trim() : '';
   }
   const more = (errors ?? []).map(e => [e.location, e.message].filter(Boolean).join(': ')).filter(Boolean);
-  return new Problem(answer.status, title, [detail, ...more].filter(Boolean).join('; '), errors ?? []);
+  const found = new Problem(answer.status, title, [detail, ...more].filter(Boolean).join('; '), errors ?? []);
+  return Object.assign(found, {login: answer.headers.has('Self-Scaling-Login')});
 }
 
 // get returns what lies at a path, with its ETag. Given what an earlier call for
@@ -93,6 +94,15 @@ export async function get(path, {signal, previous} = {}) {
   if (answer.status === 304 && known) return previous;
   if (!answer.ok) throw await problem(answer);
   return {path, body: await answer.json(), etag: answer.headers.get('ETag') ?? ''};
+}
+
+// download saves what lies at a path as a file. A link could not send the token.
+export async function download(path, name) {
+  const answer = await send(path, {cache: 'no-store', headers: headers({Accept: '*/*'})});
+  if (!answer.ok) throw await problem(answer);
+  const href = URL.createObjectURL(await answer.blob());
+  Object.assign(document.createElement('a'), {href, download: name}).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
 // list reads the first pages of a list, each with limit entries, and says

@@ -27,9 +27,11 @@ export function Why({id, time}) {
     : html`<${Empty} title="This decision is no longer kept">The store keeps the newest ones.<//>`)}<//>`;
 }
 
-export function Explanation({decision, mode, live}) {
+// Explanation ends in the present floor if it is given the component.
+export function Explanation({decision, c}) {
   const {zone} = useSettings();
-  const steps = words.explain(decision, zone, mode, live);
+  const steps = words.explain(decision, zone, c?.mode, c?.liveFloor);
+  if (c) steps.push(words.floor(c, zone));
   return html`<div class="explanation">
     <ol>${steps.map((s, i) => html`<li key=${i} class=${`step ${s.kind} ${s.decisive ? 'decisive' : ''}`}>
       <div class="step-text"><p class="step-title">${s.title}</p><p>${s.text}</p>${s.sum && html`<p class="sum num">${s.sum}</p>`}</div>

@@ -19,7 +19,7 @@ export const parse = ([namespace, service, component]) => ({namespace: namespace
 // lies above the operator's own number now; would, that it would in Auto.
 export function component(raw) {
   const decision = raw.decision ?? null;
-  const floor = raw.floor ?? raw.policy.minReplicas;
+  const floor = raw.floor ?? raw.autoscalerMinReplicas ?? raw.policy.minReplicas;
   const above = decision !== null && floor > raw.policy.minReplicas;
   const applied = decision?.applied && raw.policy.mode === 'Auto';
   return {
@@ -30,9 +30,10 @@ export function component(raw) {
     fixed: !raw.policyVersion,
     decision,
     floor,
+    nextRise: raw.nextRise?.to > floor ? raw.nextRise : undefined,
     hindrance: hindrance(raw.target),
     raised: above && applied,
-    would: above && !applied,
+    would: above && raw.policy.mode === 'Shadow',
   };
 }
 
@@ -40,21 +41,15 @@ export function component(raw) {
 // between two runs.
 export const floorAt = (d, at) => (d.moves ?? []).filter(m => instant(m.from) <= at).at(-1)?.minReplicas ?? d.minReplicas;
 
-// floors are those of some decisions, the newest first, in the order of time and up
-// to an end.
-export function floors(decisions, end) {
-  const out = [];
-  let until = end ?? Infinity;
-  for (const d of decisions) {
-    const own = [{at: instant(d.time), floor: floorAt(d, instant(d.time))}];
-    for (const m of d.moves ?? []) {
-      const at = instant(m.from);
-      if (at > own[0].at && at < Math.min(until, instant(d.expires))) own.push({at, floor: m.minReplicas});
-    }
-    out.unshift(...own);
-    until = own[0].at;
-  }
-  return out.map(f => ({at: f.at / 1000, floor: f.floor}));
+// plan returns the floors that are planned for a component from an instant on,
+// as pairs of seconds and replicas. A live floor may be higher.
+export function plan(c, now) {
+  const d = c.decision;
+  if (!d || c.mode === 'Off' || instant(d.expires) <= now * 1000) return [];
+  const next = instant(c.plan?.from ?? d.expires) / 1000;
+  const own = (d.moves ?? []).map(m => [instant(m.from) / 1000, m.minReplicas]).filter(([t]) => t < next);
+  const later = c.plan?.minReplicas.map((n, i) => [next + i * c.plan.stepSeconds, n]) ?? [[next, floorAt(d, next * 1000)]];
+  return [[now, floorAt(d, now * 1000)], ...[...own, ...later].filter(([t]) => t > now)];
 }
 
 // shares returns a policy whose percentages are shares, as forecasts have them.

@@ -8,9 +8,9 @@ import {settings} from './policy.js';
 // and how it should look: "good" acts on a forecast, "quiet" is as wanted,
 // "warn" and "bad" want somebody's attention.
 const reasons = {
-  FloorRaised: {title: 'Floor raised', look: 'good', text: 'The forecast asks for more replicas than the floor before, so it was raised ahead of the rise.'},
-  FloorLowered: {title: 'Floor lowered', look: 'good', text: 'The forecast asks for fewer replicas than the floor before.'},
-  FloorKept: {title: 'Floor kept', look: 'good', text: 'The forecast asks for what the floor already is.'},
+  FloorRaised: {title: 'Rise planned', look: 'good', text: 'The forecast asks for more replicas than were planned before.'},
+  FloorLowered: {title: 'Fall planned', look: 'good', text: 'The forecast asks for fewer replicas than were planned before.'},
+  FloorKept: {title: 'No change', look: 'good', text: 'The forecast asks for what was planned before.'},
   FloorAnnounced: {title: 'Floor announced', look: 'good', text: 'There is no forecast to act on, but somebody has announced a floor for this time.'},
   FloorReleased: {title: 'Floor released', look: 'quiet', text: 'There is no forecast to act on: your own minReplicas holds.'},
   NoRoom: {title: 'No room', look: 'warn', text: 'The cluster or a quota of the namespace has no room for the whole floor. It is limited, so that it does not push others out.'},
@@ -22,6 +22,7 @@ const reasons = {
   InsufficientData: {title: 'Still learning', look: 'quiet', text: 'There is too little history to forecast from. Your own minReplicas holds until there is.'},
   StaleSamples: {title: 'Samples too old', look: 'warn', text: 'The newest measurement is too old to forecast from. Your own minReplicas holds.'},
   NoRequests: {title: 'No requests', look: 'warn', text: 'The pods request neither CPU nor memory with a forecast, so there is nothing to divide by. Set requests to get a floor.'},
+  NoLoad: {title: 'Load unknown', look: 'warn', text: 'The component scales on a queue or names a load, and the work that arrives is not known. Set load and loadPerPod in its ScalingPolicy.'},
   NoForecast: {title: 'No forecast', look: 'warn', text: 'No forecaster had an answer for the window of this decision. Your own minReplicas holds.'},
   InvalidForecast: {title: 'Forecast invalid', look: 'bad', text: 'The forecast was not a usable number and was thrown away. Your own minReplicas holds.'},
   ForecastOutOfRange: {title: 'Forecast out of range', look: 'warn', text: 'The forecast lies far outside of everything ever measured and is not believed. Your own minReplicas holds.'},
@@ -37,8 +38,14 @@ export function reason(code) {
   return reasons[code] ?? {title: code ? code.replace(/([a-z])([A-Z])/g, '$1 $2') : 'None yet', look: 'quiet', text: ''};
 }
 
+// shortage warns that maxReplicas will be too low, or is empty.
+export function shortage(c, zone) {
+  const s = c.mode !== 'Off' && c.decision?.shortage;
+  return s ? `Your maxReplicas of ${s.allowed} is too low from ${dayAndClock(instant(s.from), zone)}${zone === 'utc' ? ' UTC' : ''}: the forecast needs up to ${s.replicas} pods.` : '';
+}
+
 // fault says why a component needs attention.
-export const fault = c => c.hindrance || (c.policyError ? `The settings cannot be used: ${c.policyError}` : reason(c.decision?.reason).text);
+export const fault = c => c.hindrance || (c.policyError ? `The settings cannot be used: ${c.policyError}` : shortage(c, 'utc') || reason(c.decision?.reason).text);
 
 export const reasonCodes = Object.keys(reasons);
 
@@ -62,11 +69,25 @@ export const phaseLook = {
   Pending: 'quiet', Running: 'busy', Succeeded: 'good', Failed: 'bad', Stopped: 'warn', Omitted: 'quiet',
 };
 
-// floorOf says in a few words what a decision did to the floor.
-export function floorChange(d) {
-  const before = d.previousReplicas;
-  if (before == null || before === d.minReplicas) return String(d.minReplicas);
-  return `${before} → ${d.minReplicas}`;
+// planned says which floors a decision plans until the next one.
+export function planned(d) {
+  const own = (d.moves ?? []).filter(m => instant(m.from) - instant(d.time) < 15 * 60e3);
+  const least = Math.min(d.minReplicas, ...own.map(m => m.minReplicas));
+  return least === d.minReplicas ? String(least) : `${least}–${d.minReplicas}`;
+}
+
+// floor is the present floor of a component, as the last step of an explanation.
+export function floor(c, zone) {
+  const without = c.paused ? 'The service is paused: your autoscaler works alone.' : c.mode === 'Off' ? reasons.NotManaged.text : 'No decision yet: the next run makes one.';
+  const why = c.floorWhy?.replace(/(\d\d:\d\d) UTC/g, (_, time) => clock(instant(`${c.decision.time.slice(0, 10)}T${time}:00Z`), zone));
+  const fault = c.floorWhy && ['NoRequests', 'NoAutoscaler'].includes(c.decision.reason) ? reason(c.decision.reason).text : null;
+  return {kind: 'present', title: c.mode === 'Shadow' ? 'Floor it would set' : 'Floor now', replicas: c.floor, text: fault ?? why ?? without};
+}
+
+// holder says where the floor of a component is.
+export function holder(c) {
+  if (c.mode === 'Shadow') return 'The mode is Shadow, so nothing is written.';
+  return c.autoscaler ? `This is the least number of replicas that ${autoscaler(c.autoscaler)} has now.` : 'There is no autoscaler.';
 }
 
 const statistic = {peak: 'peak', mean: 'mean'};
@@ -151,14 +172,14 @@ export function explain(d, zone, mode, live) {
     kind: 'outcome', title: reason(d.reason).title, replicas: d.minReplicas,
     text: outcome(d, at, mode),
   });
-  if (d.live && d.applied && (mode ?? 'Auto') === 'Auto') steps.push(liveStep(d.live, live));
+  if (d.live && mode !== 'Off') steps.push(liveStep(d.live, live));
   return steps;
 }
 
 // liveStep explains the terms of live floors and, if it is known, the present one.
 function liveStep(terms, live) {
   let text = `Each minute, the controller computes a live floor of up to ${terms.maxReplicas} from the newest usage, and the higher floor applies.`
-    + ` It adds a pod if that lowers the risk of too few pods by at least 1 in ${terms.price}.`;
+    + ` It adds a pod if that lowers the risk of a bad minute by at least 1 in ${terms.price}.`;
   if (live?.replicas) text += ` It is ${live.replicas} now: ${live.message}.`;
   else if (live) text += ` There is none now: ${live.message ?? 'no reading asks for more than your own minReplicas'}.`;
   return {kind: 'live', title: 'Live floor', text, replicas: live?.replicas || undefined};
@@ -175,12 +196,12 @@ function outcome(d, at, mode) {
   }
   if (d.applied && acts && d.moves?.length > 1) {
     const moves = d.moves.map(m => `${m.minReplicas} from ${at(m.from)}`).join(', ');
-    return `The floor was written to the cluster. The controller changes it when the forecast does: ${moves}. It expires at ${at(d.expires)} unless renewed.`;
+    return `The plan was written to the cluster: ${moves}. It expires at ${at(d.expires)} unless renewed.`;
   }
   if (d.applied && acts) {
     return `A floor of ${floor} was written to the cluster. It holds${instant(d.expires) ? ` until ${at(d.expires)}, when it expires unless renewed` : ''}.`;
   }
-  if (acts && d.policy?.mode === 'Shadow') return `Shadow: the floor would be ${floor}. Nothing was written.`;
+  if (acts && d.policy?.mode === 'Shadow') return `Shadow: the plan has up to ${floor}. Nothing was written.`;
   return `${reason(d.reason).text} ${d.applied ? 'This was written to the cluster.' : 'Nothing was written.'}`.trim();
 }
 
@@ -191,8 +212,8 @@ export const protections = {
   strict: 'Strict: peaks are covered, for more pods',
 };
 
-// protection says what a minute without enough pods is worth.
-export const protection = p => protections[p || 'balanced']?.split(':')[0] ?? `${p} pod-minutes for a minute without enough pods`;
+// protection says what a bad minute is worth.
+export const protection = p => protections[p || 'balanced']?.split(':')[0] ?? `${p} pod-minutes for a bad minute`;
 
 // acceptable reports whether there is advice that self-scaling can follow by itself.
 export const acceptable = c => Boolean(c.decision?.advice) && /^HorizontalPodAutoscaler\//.test(c.autoscaler);
@@ -208,7 +229,7 @@ export function confirmAuto(components, many) {
   const one = many ? null : components[0];
   const points = [];
   if (one && !one.autoscaler) {
-    points.push('No autoscaler is known for it. Where it has none, self-scaling creates an HPA with targets for CPU and memory utilization, and deletes it when you leave Auto.');
+    points.push('No autoscaler is known for it. With createHPA in its ScalingPolicy, self-scaling creates an HPA, and deletes it when you leave Auto.');
   } else {
     points.push(`self-scaling writes one field, minReplicas of ${one ? autoscaler(one.autoscaler) : 'each autoscaler'}, ahead of a forecast rise.`);
   }
@@ -216,6 +237,6 @@ export function confirmAuto(components, many) {
     ? `The floor stays between your minReplicas (${one.policy.minReplicas}) and your maxReplicas (${one.policy.maxReplicas}).`
     : 'Each floor stays between your own minReplicas and maxReplicas.');
   points.push('The HPA goes on reacting above the floor as before.');
-  points.push('A floor expires on its own. When you leave Auto, or when forecasts stop, your own minReplicas comes back.');
+  points.push('When you leave Auto, or when forecasts stop, your own minReplicas comes back.');
   return points;
 }

@@ -73,6 +73,14 @@ groups:
           summary: Forecasts of many components are worse than yesterday's usage
           description: Training has not helped for half a day. Floors follow the forecaster with the least error, so that this costs replicas rather than pods that are missing.
           runbook_url: {{ $runbook }}#selfscalingdrift
+      - alert: SelfScalingMaxReplicasTooLow
+        expr: max by (namespace, service, component) (selfscaling_max_replicas_shortfall) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: The forecast of the next day needs more pods than maxReplicas allows
+          description: Neither a floor nor the autoscaler goes beyond it. The status of the policy says how many are needed, and when.
+          runbook_url: {{ $runbook }}#selfscalingmaxreplicastoolow
       - alert: SelfScalingInterfaceFails
         expr: sum(rate(selfscaling_http_request_duration_seconds_count{code=~"500|503"}[10m])) > 0.05 * sum(rate(selfscaling_http_request_duration_seconds_count[10m]))
         for: 10m

@@ -198,6 +198,29 @@ spec:
                 minLength: 1
                 maxLength: 63
                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+              load:
+                description: "The Prometheus query for the work that arrives, in items a second. Floors then follow it, and the autoscaler goes on scaling on its queue. It needs loadPerPod, and may read only the metrics that the administrator allows."
+                type: string
+                minLength: 1
+                maxLength: 1024
+              loadPerPod:
+                description: "The load that one pod serves, such as 2.5. It is a string, in the unit of load or else of the autoscaler's own metric. For that metric, the default is its target divided by 0.7."
+                type: string
+                minLength: 1
+                maxLength: 24
+                pattern: ^[0-9]+([.][0-9]+)?$
+              maxWait:
+                description: "The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."
+                type: string
+                pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                maxLength: 32
+                x-kubernetes-validations:
+                - rule: "duration(self) >= duration('0s') && duration(self) <= duration('24h')"
+                  message: must be from 0s to 24h
+              metricKind:
+                description: "The meaning of the autoscaler's metrics other than CPU and memory. load: work that arrives, whatever the number of pods. queue: work that waits. By default, it follows from the type of the trigger, the form of its query, or the name of the metric."
+                type: string
+                enum: [load, queue]
               components:
                 description: Settings of single components. They override those of the service.
                 type: array
@@ -359,6 +382,29 @@ spec:
                       minLength: 1
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    load:
+                      description: "The Prometheus query for the work that arrives, in items a second. Floors then follow it, and the autoscaler goes on scaling on its queue. It needs loadPerPod, and may read only the metrics that the administrator allows."
+                      type: string
+                      minLength: 1
+                      maxLength: 1024
+                    loadPerPod:
+                      description: "The load that one pod serves, such as 2.5. It is a string, in the unit of load or else of the autoscaler's own metric. For that metric, the default is its target divided by 0.7."
+                      type: string
+                      minLength: 1
+                      maxLength: 24
+                      pattern: ^[0-9]+([.][0-9]+)?$
+                    maxWait:
+                      description: "The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."
+                      type: string
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                      x-kubernetes-validations:
+                      - rule: "duration(self) >= duration('0s') && duration(self) <= duration('24h')"
+                        message: must be from 0s to 24h
+                    metricKind:
+                      description: "The meaning of the autoscaler's metrics other than CPU and memory. load: work that arrives, whatever the number of pods. queue: work that waits. By default, it follows from the type of the trigger, the form of its query, or the name of the metric."
+                      type: string
+                      enum: [load, queue]
           status:
             description: The state of the service and of its components.
             type: object
@@ -412,6 +458,7 @@ spec:
                     reason: {type: string, description: 'The reason for the floor, as one word such as FloorRaised.'}
                     message: {type: string}
                     liveMessage: {type: string, description: 'The reading that asks for the floor, if that is a live floor in mode Shadow.'}
+                    warning: {type: string, description: 'Present if the forecast of the next day needs more than maxReplicas.'}
                     advice: {type: string, description: 'Another target of the autoscaler that would be better, as a replay of the last week shows.'}
                     nextFloor: {type: string, description: 'The next floor that is announced, such as 20 at Fri 18:00.'}
                     lastForecast: {type: string, format: date-time}

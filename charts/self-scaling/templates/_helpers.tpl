@@ -165,6 +165,9 @@ app.kubernetes.io/part-of=self-scaling,app.kubernetes.io/instance={{ include "se
 {{- if and (get $root.Values.discovery "policySuffix") (has $program (list "controller" "api" "standalone")) }}
 - {{ $flag }}policy-suffix={{ $root.Values.discovery.policySuffix }}
 {{- end }}
+{{- if has $program (list "api" "standalone") }}
+{{- include "self-scaling.pageArgs" $root }}
+{{- end }}
 {{- range $v.args }}
 - {{ . | quote }}
 {{- end }}

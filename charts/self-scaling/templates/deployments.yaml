@@ -5,6 +5,7 @@
 {{- if $v.enabled }}
 {{- $certificate := ternary $.Values.api.tls.existingSecret "" (eq $program "api") }}
 {{- $readOnly := ternary $.Values.api.readOnlySecret "" (eq $program "api") }}
+{{- $login := ternary (include "self-scaling.loginSecret" $) "" (eq $program "api") }}
 {{- $asks := and (eq $program "api") (include "self-scaling.delegates" $) }}
 {{- $storeEnv := include "self-scaling.storeEnv" (dict "Values" $.Values "readOnlySecret" $readOnly) }}
 {{- /* Floors expire though the Secret of the store is missing: the controller starts without it. */}}
@@ -88,6 +89,11 @@ spec:
           volumeMounts:
             - name: tmp
               mountPath: /tmp
+            {{- if $login }}
+            - name: login
+              mountPath: /etc/self-scaling/login
+              readOnly: true
+            {{- end }}
             - name: config
               mountPath: /etc/self-scaling/config
               readOnly: true
@@ -110,6 +116,11 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- with $login }}
+        - name: login
+          secret:
+            secretName: {{ . }}
+        {{- end }}
         - name: config
           configMap:
             name: {{ include "self-scaling.configName" $ }}

@@ -24,6 +24,7 @@ spec:
         {{- if $cluster }}{{ $ports = concat $ports $policy.storePorts }}{{ end }}
         {{- if .Values.prometheus.url }}{{ $ports = concat $ports $policy.prometheusPorts }}{{ end }}
         {{- if .Values.tracing.endpoint }}{{ $ports = concat $ports $policy.tracingPorts }}{{ end }}
+        {{- with (.Values.login).issuer }}{{ $ports = append $ports (regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | default 443 | float64) }}{{ end }}
         {{- range $ports | uniq }}
         - {port: {{ . | int64 }}, protocol: TCP}
         {{- end }}

@@ -1,4 +1,5 @@
 {{- if eq .Values.mode "standalone" }}
+{{- $login := include "self-scaling.loginSecret" . }}
 {{- $v := .Values.standalone }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -72,10 +73,20 @@ spec:
               mountPath: /var/lib/self-scaling
             - name: tmp
               mountPath: /tmp
+            {{- if $login }}
+            - name: login
+              mountPath: /etc/self-scaling/login
+              readOnly: true
+            {{- end }}
             {{- include "self-scaling.calendarVolumeMounts" . | nindent 12 }}
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- with $login }}
+        - name: login
+          secret:
+            secretName: {{ . }}
+        {{- end }}
         {{- include "self-scaling.calendarVolumes" . | nindent 8 }}
         {{- with $v.persistence.existingClaim }}
         - name: data

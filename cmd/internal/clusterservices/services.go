@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/clock"
 
@@ -40,6 +41,8 @@ type Services struct {
 	namespace string
 	options   Options
 
+	looks *rate.Limiter // at single autoscalers
+
 	paused  atomic.Bool // the whole installation, at the last look
 	reading sync.Mutex  // held while workloads are read
 
@@ -63,7 +66,7 @@ func New(client *cluster.Client, namespace string, o Options) *Services {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Services{client: client, namespace: namespace, options: o}
+	return &Services{client: client, namespace: namespace, options: o, looks: rate.NewLimiter(looks, 4*looks)}
 }
 
 // workloads returns the components, read anew where they are older than maxAge.
@@ -169,12 +172,15 @@ func component(c *cluster.Component, policy schemas.Policy, set *v1alpha1.Scalin
 		out.CurrentReplicas = &replicas
 	}
 	if a := cmp.Or(c.Owner.User, c.Owner.Ours); a != nil {
-		least, ok := a.Live()
-		if !ok {
-			least = 1 // the default of Kubernetes
+		out.Autoscaler, out.Owned = a.String(), a == c.Owner.Ours
+		describeFloor(&out, a)
+	}
+	if policy.Mode == schemas.Shadow && set != nil {
+		for _, x := range set.Status.Components {
+			if x.Name == c.ID.Component && x.LiveMessage != "" && x.Floor != nil {
+				out.LiveFloor = &wire.LiveFloor{Replicas: *x.Floor, Message: x.LiveMessage}
+			}
 		}
-		out.Autoscaler, out.AutoscalerMin, out.Owned = a.String(), &least, a == c.Owner.Ours
-		out.LiveFloor = (*wire.LiveFloor)(a.LiveFloor())
 	}
 	for r, v := range c.Requests {
 		if out.Requests == nil {

@@ -299,3 +299,19 @@ func TestOutage(t *testing.T) {
 		t.Errorf("afterwards: %v (%v)", got, err)
 	}
 }
+
+func TestTheFloorOfOneComponentIsReadAnew(t *testing.T) {
+	_, s, _ := open(t, workload("shop", "web"), policies+"status: {components: [{name: web, floor: 7, liveMessage: it rises}]}")
+	all, err := s.Components(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &all[0]
+	c.AutoscalerMin = ptr(int32(5)) // a minute ago
+	if err := s.ReadAutoscaler(t.Context(), c); err != nil || *c.AutoscalerMin != 2 {
+		t.Errorf("the autoscaler has %d (%v), want 2", *c.AutoscalerMin, err)
+	}
+	if diff := cmp.Diff(&wire.LiveFloor{Replicas: 7, Message: "it rises"}, c.LiveFloor); diff != "" {
+		t.Errorf("the live floor of mode Shadow (-want +got):\n%s", diff)
+	}
+}

@@ -1,6 +1,7 @@
 package clusterstate
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -57,7 +58,15 @@ func Status(p *v1alpha1.ScalingPolicy, states []controller.State, now time.Time)
 	for _, c := range p.Status.Conditions {
 		s.Conditions = append(s.Conditions, *c.DeepCopy())
 	}
-	for _, c := range []metav1.Condition{ready(states), conflict(states)} {
+	conditions := []metav1.Condition{ready(states), conflict(states)}
+	if i := slices.IndexFunc(s.Components, func(c v1alpha1.ComponentStatus) bool { return c.Warning != "" }); i >= 0 {
+		conditions = append(conditions, metav1.Condition{
+			Type: v1alpha1.ConditionMaxReplicasTooLow, Status: metav1.ConditionTrue, Reason: "ForecastNeedsMore", Message: s.Components[i].Name + ": " + s.Components[i].Warning,
+		})
+	} else {
+		meta.RemoveStatusCondition(&s.Conditions, v1alpha1.ConditionMaxReplicasTooLow)
+	}
+	for _, c := range conditions {
 		c.ObservedGeneration, c.LastTransitionTime = p.Generation, metav1.NewTime(now)
 		meta.SetStatusCondition(&s.Conditions, c)
 	}
@@ -101,6 +110,9 @@ func componentStatus(s *controller.State, before *v1alpha1.ComponentStatus) v1al
 	}
 	if s.Mode == schemas.Shadow && s.Live != nil && s.Asked != nil && s.Live.Replicas == *s.Asked {
 		c.LiveMessage = s.Live.Message
+	}
+	if s.Shortage != nil {
+		c.Warning = s.Shortage.String()
 	}
 	if s.Floor != nil && !s.Expires.IsZero() {
 		c.Expires = instant(s.Expires)

@@ -75,12 +75,12 @@ const rolledBack = data => [
 ].filter(Boolean).join(' ');
 
 function Models({data}) {
-  if (data.items.length === 0) return html`<div class="card"><${Empty} title="No model yet">Until the first training the simple forecasters do the work.<//></div>`;
+  if (data.items.length === 0) return html`<div class="card"><${Empty} title="No model yet">Until the first training, forecasts use the model that ships with self-scaling.<//></div>`;
   return html`<section class="card" aria-labelledby="models">
     <h2 id="models">Models in use</h2>
     ${(data.rolledBackFrom || data.hold) && html`<p class="note warn">${rolledBack(data)}</p>`}
     <dl class="facts">
-      <${Fact} name="Training"><span class="num">${data.number}</span>${data.accepted && html` by <a href=${`#/runs/${encodeURIComponent(data.accepted)}`}>${data.accepted}</a>`}<//>
+      <${Fact} name="Training">number <span class="num">${data.number}</span>${data.accepted && html`, from run <a href=${`#/runs/${encodeURIComponent(data.accepted)}`}>${data.accepted}</a>`}<//>
       <${Fact} name="Learned from data until"><${Time} at=${data.until} /><//>
       <${Fact} name="Parts"><span class="num">${data.items.length}</span><//>
       <${Fact} name="With a network"><span class="num">${data.items.filter(m => m.weightsSum).length}</span><//>

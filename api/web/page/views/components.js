@@ -180,19 +180,19 @@ function List({rows, sort, faults}) {
 }
 
 // extras are what the list tells beside the rest, by what it is sorted by.
-const rise = {title: 'Largest rise', of: c => html`<${Rise} rise=${c.nextRise} />`};
+const rise = {title: 'Rise ahead', of: c => html`<${Rise} rise=${c.nextRise} />`};
 const extras = {
   name: rise,
   rise,
   error: {title: 'Forecast error', of: c => (c.error === undefined ? html`<span class="unknown">not known</span>` : html`<span class="num">${format.percent(c.error)}</span> <span class="sub">of repeating yesterday's</span>`)},
-  saved: {title: 'Net saved today', of: c => (c.savedHours === undefined ? html`<span class="unknown">not known</span>` : html`<span class="num">${format.number(c.savedHours, 2)}</span> <span class="sub">replica-hours</span>`)},
+  saved: {title: 'Today', of: c => (c.savedHours === undefined ? html`<span class="unknown">not known</span>` : html`<span class="num">${format.number(Math.abs(c.savedHours), 2)} ${c.savedHours < 0 ? 'extra cost' : 'saved'}</span> <span class="sub">replica-hours</span>`)},
 };
 
 function Rise({rise: r}) {
   const {zone} = useSettings();
   const at = useNow(60_000);
   if (!r) return html`<span class="unknown">none</span>`;
-  return html`<span class="num">${r.from} → ${r.to}</span> <span class="sub num">${format.near(format.instant(r.at), at, zone)}</span>`;
+  return html`<span class="num">to ${r.to}</span> <span class="sub num">${format.near(format.instant(r.at), at, zone)}</span>`;
 }
 
 const serviceOf = id => `${id.namespace || '-'}/${id.service}`;

@@ -54,7 +54,7 @@ export function DecisionTable({items, named, open, setOpen}) {
   return html`<table class="list decisions">
     <thead><tr>
       <th scope="col">Time</th>${named && html`<th scope="col">Component</th>`}
-      <th scope="col">Reason</th><th scope="col" class="right">Floor</th><th scope="col">Written</th><th scope="col"><span class="hidden">Why</span></th>
+      <th scope="col">Reason</th><th scope="col" class="right">Planned</th><th scope="col">Written</th><th scope="col"><span class="hidden">Why</span></th>
     </tr></thead>
     <tbody>${items.map(d => {
       const k = nameOf(d);
@@ -64,7 +64,7 @@ export function DecisionTable({items, named, open, setOpen}) {
           <td class="num" data-label="Time"><${Time} at=${d.time} near=${now} /></td>
           ${named && html`<th scope="row"><a href=${model.hash(d.component)}>${d.component.component}</a><span class="sub">${d.component.namespace ? `${d.component.namespace} / ` : ''}${d.component.service}</span></th>`}
           <td data-label="Reason"><${ReasonBadge} code=${d.reason} /></td>
-          <td class="right num" data-label="Floor">${words.floorChange(d)}</td>
+          <td class="right num" data-label="Planned">${words.planned(d)}</td>
           <td data-label="Written">${d.applied ? html`<${Badge} look="good">yes<//>` : html`<span class="unknown">no</span>`}</td>
           <td class="right"><button type="button" class="bare" aria-expanded=${shown ? 'true' : 'false'} aria-label=${`${shown ? 'Close' : 'Why'}: ${format.componentName(d.component)}`} onClick=${() => setOpen(shown ? '' : k)}>${shown ? 'Close' : 'Why?'}</button></td>
         </tr>

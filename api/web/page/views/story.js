@@ -18,7 +18,7 @@ export function Story({overview}) {
   </div>`;
 }
 
-const minutes = n => format.count(Math.round(n), 'minute');
+const minutes = (n, word) => format.count(Math.abs(n), `${word} bad minute`);
 const hours = n => format.number(n, Math.abs(n) >= 100 ? 3 : 2);
 
 // Today tells what floors were worth. Where nothing is in Auto, it tells what
@@ -32,10 +32,10 @@ function Today({days}) {
     return html`<section><h2>${title}</h2><p class="big">Not known yet</p>
       <p>What floors are worth is known once a component has been measured and decided for a while.</p></section>`;
   }
-  const better = sums.avoidedMinutes >= 0;
+  const saved = sums.savedHours - sums.spentHours;
   return html`<section><h2>${title}${real ? '' : ', if floors were written'}</h2>
-    <p class="big"><b class="num">${minutes(Math.abs(sums.avoidedMinutes))}</b> short of pods ${better ? 'avoided' : 'more than without floors'}</p>
-    <p>${hours(sums.spentHours)} replica-hours spent, ${hours(sums.savedHours)} saved${real ? '' : '. All components are in Shadow: switch one to Auto to make it real'}.</p></section>`;
+    <p class="big"><b class="num">${minutes(sums.avoidedMinutes, sums.avoidedMinutes < 0 ? 'more' : 'fewer')}</b></p>
+    <p>${saved < 0 ? `At a cost of ${hours(-saved)} replica-hours` : `And ${hours(saved)} replica-hours saved`}${real ? '' : '. All components are in Shadow: switch one to Auto to make it real'}. <a href="#/savings">The last 30 days</a></p></section>`;
 }
 
 function Next({rises}) {
@@ -44,7 +44,7 @@ function Next({rises}) {
   return html`<section><h2>What comes next</h2>
     ${rises.length === 0 ? html`<p class="big">No rise ahead</p><p>The forecasts for the next day ask for no more pods than now.</p>`
       : html`<ul>${rises.slice(0, 3).map(r => html`<li key=${format.componentName(r.component)}>
-          <span class="num">${format.near(format.instant(r.at), now, zone)}</span> <a href=${model.hash(r.component)}>${r.component.service}/${r.component.component}</a>${' '}<b class="num">${r.from} → ${r.to} pods</b>${r.mode !== 'Auto' && html` <${Badge} title="Nothing is written in this mode">${r.mode}<//>`}</li>`)}</ul>`}
+          <span class="num">${format.near(format.instant(r.at), now, zone)}</span> <a href=${model.hash(r.component)}>${r.component.service}/${r.component.component}</a>${' '}<b class="num">at least ${r.to} pods</b>${r.mode !== 'Auto' && html` <${Badge} title="Nothing is written in this mode">${r.mode}<//>`}</li>`)}</ul>`}
   </section>`;
 }
 
@@ -58,9 +58,9 @@ function Trust({days = [], overview}) {
   const span = sums.length === 1 ? 'on the last day' : `in the last ${sums.length} days`;
   return html`<section><h2>Can it be trusted?</h2>
     ${sums.length === 0 ? html`<p class="big">Nothing to judge yet</p>`
-      : alone + short === 0 ? html`<p class="big">Never short of pods</p><p>The autoscalers alone had enough at any time ${span}.</p>`
-        : html`<p class="big">${short <= alone ? html`<b class="num">${format.percent(1 - short / alone)}</b> fewer minutes short of pods`
-          : html`<b class="num">${minutes(short - alone)}</b> more short of pods than without floors`}</p>
+      : alone + short === 0 ? html`<p class="big">No bad minute</p><p>The autoscalers alone had enough at any time ${span}.</p>`
+        : html`<p class="big">${short <= alone ? html`<b class="num">${format.percent(1 - short / alone)}</b> fewer bad minutes`
+          : html`<b class="num">${minutes(short - alone, 'more')}</b> than without floors`}</p>
           <p>${short.toLocaleString('en')} instead of ${alone.toLocaleString('en')} ${span}${real ? '' : ', if floors were written'}. A short peak is let through if pods for it cost more.</p>`}
     <p>${overview.attention > 0
       ? html`<a class="warn-text" href=${address.write('components', {show: 'attention'})}>${format.count(overview.attention, 'component')} ${overview.attention === 1 ? 'needs' : 'need'} attention</a>`

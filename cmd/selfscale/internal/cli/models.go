@@ -8,7 +8,8 @@ import (
 
 // ModelsOptions are the flags that all commands about models have.
 type ModelsOptions struct {
-	Store  string // a folder or a URL
+	Store  string // a folder or a URL, or "" for the installation at Server
+	Server ServerOptions
 	Output string // TableOutput, JSONOutput or YAMLOutput
 }
 
@@ -26,31 +27,23 @@ type CompareModelsOptions struct {
 
 // RollbackOptions are the flags of selfscale models rollback.
 type RollbackOptions struct {
-	// If Store is "", the installation at Server does the rollback.
 	ModelsOptions
-	Server ServerOptions
 	Model  string
 	Reason string
 	Hold   bool
 	DryRun bool
 }
 
-func (o *ModelsOptions) register(cmd *cobra.Command) {
+func (o *ModelsOptions) register(cmd *cobra.Command, do *Commands) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&o.Store, "store", "", "folder or URL of the store (required)")
+	flags.StringVar(&o.Store, "store", "", "folder or URL of a store to read, instead of an installation")
 	registerOutput(cmd, &o.Output, forms)
+	o.Server.registerServer(cmd, do)
 }
 
+// complete checks flags that name a store or an installation.
 func (o *ModelsOptions) complete(cmd *cobra.Command) error {
-	if o.Store == "" {
-		return usagef(cmd, "--store must name a store, but is empty")
-	}
-	return checkOutput(cmd, o.Output, forms)
-}
-
-// completeEither checks flags that name a store or an installation.
-func (o *RollbackOptions) completeEither(cmd *cobra.Command) error {
 	if o.Store == "" {
 		if err := o.Server.checkServer(cmd); err != nil {
 			return err
@@ -60,7 +53,7 @@ func (o *RollbackOptions) completeEither(cmd *cobra.Command) error {
 	if err := alone(cmd); err != nil {
 		return err
 	}
-	return o.complete(cmd)
+	return checkOutput(cmd, o.Output, forms)
 }
 
 // takes returns the argument check of a command that names n models.
@@ -77,7 +70,8 @@ func newModels(do *Commands, console Console) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "models",
 		Short: "List, show and compare models, and go back to an earlier one",
-		Long: `models shows the trained models of a store, and goes back to an earlier one.
+		Long: `models shows the trained models of an installation or of a store, and goes back to an
+earlier one.
 
 Every training stores a record: the weights of the network, the scores of all
 forecasters on a day that was not trained on, the hash of the data, the version of
@@ -86,18 +80,18 @@ it. Records are never changed: a rollback adds a new record.
 
 A model is named by the run that trained it, by the number of its record, or by
 the word current.`,
-		Example: `  selfscale models list --store result/store
+		Example: `  kubectl selfscale models list
   selfscale models compare train-20260310t000000z current --store result/store
   selfscale models rollback train-20260310t000000z --store result/store --reason "floors too low since Monday"`,
 		Args:                       unknownCommand,
 		RunE:                       func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SuggestionsMinimumDistance: 2,
 	}
-	cmd.AddCommand(newModelsList(do.ListModels, console), newModelsShow(do.ShowModel, console), newModelsCompare(do.CompareModels, console), newModelsRollback(do, console))
+	cmd.AddCommand(newModelsList(do, console), newModelsShow(do, console), newModelsCompare(do, console), newModelsRollback(do, console))
 	return cmd
 }
 
-func newModelsList(run Func[ModelsOptions], console Console) *cobra.Command {
+func newModelsList(do *Commands, console Console) *cobra.Command {
 	var o ModelsOptions
 	cmd := &cobra.Command{
 		Use:   "list",
@@ -116,14 +110,14 @@ func newModelsList(run Func[ModelsOptions], console Console) *cobra.Command {
 			if err := o.complete(cmd); err != nil {
 				return err
 			}
-			return run(cmd.Context(), o, console)
+			return do.ListModels(cmd.Context(), o, console)
 		},
 	}
-	o.register(cmd)
+	o.register(cmd, do)
 	return cmd
 }
 
-func newModelsShow(run Func[ShowModelOptions], console Console) *cobra.Command {
+func newModelsShow(do *Commands, console Console) *cobra.Command {
 	var o ShowModelOptions
 	cmd := &cobra.Command{
 		Use:   "show MODEL",
@@ -142,14 +136,14 @@ weighs both alike.`,
 				return err
 			}
 			o.Model = args[0]
-			return run(cmd.Context(), o, console)
+			return do.ShowModel(cmd.Context(), o, console)
 		},
 	}
-	o.register(cmd)
+	o.register(cmd, do)
 	return cmd
 }
 
-func newModelsCompare(run Func[CompareModelsOptions], console Console) *cobra.Command {
+func newModelsCompare(do *Commands, console Console) *cobra.Command {
 	var o CompareModelsOptions
 	cmd := &cobra.Command{
 		Use:   "compare MODEL MODEL",
@@ -166,10 +160,10 @@ therefore not comparable, but their scores are: see 'selfscale models show --hel
 				return err
 			}
 			o.First, o.Second = args[0], args[1]
-			return run(cmd.Context(), o, console)
+			return do.CompareModels(cmd.Context(), o, console)
 		},
 	}
-	o.register(cmd)
+	o.register(cmd, do)
 	return cmd
 }
 
@@ -200,7 +194,7 @@ update models there.`,
   selfscale models rollback 11 --store result/store --dry-run`,
 		Args: takes(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := o.completeEither(cmd); err != nil {
+			if err := o.complete(cmd); err != nil {
 				return err
 			}
 			if len(o.Reason) > 500 || strings.ContainsAny(o.Reason, "\n\r") {
@@ -210,9 +204,8 @@ update models there.`,
 			return do.RollBackModel(cmd.Context(), o, console)
 		},
 	}
-	o.register(cmd)
+	o.register(cmd, do)
 	cmd.Flags().Lookup("store").Usage = "folder or URL of a store to write into, instead of asking an installation"
-	o.Server.registerServer(cmd, do)
 	cmd.Flags().StringVar(&o.Reason, "reason", "", "reason, which the record keeps")
 	cmd.Flags().BoolVar(&o.Hold, "hold", false, "keep the model current after later trainings")
 	cmd.Flags().BoolVar(&o.DryRun, "dry-run", false, "print the change, but do not make it")

@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"flag"
 	"net"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/self-scaling/self-scaling/cmd/internal/pageflags"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
 )
 
@@ -36,6 +38,7 @@ type ServeOptions struct {
 	Auth string
 	// Audience is the audience of tokens, or "" for the API server or self-scaling.
 	Audience  string
+	Page      pageflags.Flags
 	LogFormat string // TextOutput or JSONOutput
 }
 
@@ -103,6 +106,9 @@ OpenTelemetry.`,
 	flags.StringVar(&o.KEDAListen, "keda-listen", "", "`address` for external triggers of KEDA, which need no token (default: none)")
 	flags.StringVar(&o.Auth, "auth", "", "access control: none, or kubernetes, which asks for a token and permissions of the cluster (default: none on a loopback address, kubernetes on others)")
 	flags.StringVar(&o.Audience, "audience", "", "`audience` of the tokens (default: the API server, or self-scaling)")
+	var page flag.FlagSet
+	o.Page.Register(&page)
+	flags.AddGoFlagSet(&page)
 	o.register(cmd)
 	flags.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", nil, "namespaces of the components (default: all)")
 	flags.StringVar(&o.Labels, "labels", "", "`presets` of labels that name a component: aeros, assist-iot, aeros-orchestrator, recommended, or pairs service-key=component-key (default: all presets)")
@@ -152,6 +158,9 @@ func (o *ServeOptions) check(cmd *cobra.Command) error {
 		return usagef(cmd, "--auth must be none or kubernetes, but is %q", o.Auth)
 	case o.Auth == AuthKubernetes && o.Demo:
 		return usagef(cmd, "--auth must be none with --demo: there is no cluster to ask, but is kubernetes")
+	}
+	if err := o.Page.Validate(o.Auth == AuthKubernetes); err != nil {
+		return usagef(cmd, "%v", err)
 	}
 	return nil
 }

@@ -128,7 +128,7 @@ func TestAFloorThatSomebodyHasRemovedIsNotInForce(t *testing.T) {
 	if err := tell(cli.Console{Out: &b}, &x, cli.TableOutput); err != nil {
 		t.Fatal(err)
 	}
-	if want := "The floor is 6: it is not in force, because HorizontalPodAutoscaler/web now has"; !strings.Contains(b.String(), want) {
+	if want := "The floor is 2: somebody else has set that number in"; !strings.Contains(b.String(), want) {
 		t.Errorf("the explanation is\n%s\nwant %q in it", &b, want)
 	}
 	b.Reset()
@@ -178,5 +178,19 @@ func TestALiveFloorIsExplained(t *testing.T) {
 		if err := tell(cli.Console{Out: &b, Width: 300}, &x, cli.TableOutput); err != nil || !strings.Contains(b.String(), want) || !strings.Contains(b.String(), "250") {
 			t.Errorf("%v, the explanation is\n%s\nwant the price and %q in it", err, &b, want)
 		}
+	}
+}
+
+func TestTheFloorItsReasonAndAWarningComeFirst(t *testing.T) {
+	has := int32(9)
+	x := wire.Component{
+		Policy: wire.Policy{Mode: schemas.Auto}, AutoscalerMin: &has, FloorWhy: "The newest usage asks for it.",
+		Decision: &wire.Decision{MinReplicas: 3, Applied: true, Live: &wire.Live{}, Shortage: &wire.Shortage{Replicas: 14, Allowed: 10}},
+	}
+	var b strings.Builder
+	const want = "The floor is 9: it is in force.\nThe newest usage asks for it.\nWarning: maxReplicas 10 is too low"
+	err := tell(cli.Console{Out: &b}, &x, cli.TableOutput)
+	if _, rest, _ := strings.Cut(b.String(), "\n"); err != nil || !strings.HasPrefix(rest, want) {
+		t.Errorf("%v, the explanation is\n%s\nwant below its title\n%s", err, &b, want)
 	}
 }

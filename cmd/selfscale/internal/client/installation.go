@@ -97,6 +97,8 @@ func floorOf(x *wire.Component) int32 {
 	switch {
 	case x.Policy.Mode == schemas.Off:
 		return x.Policy.MinReplicas
+	case x.Policy.Mode == schemas.Auto && x.AutoscalerMin != nil:
+		return *x.AutoscalerMin
 	case x.Floor != nil:
 		return *x.Floor
 	}
@@ -509,24 +511,31 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 		switch {
 		case x.Policy.Mode == schemas.Off:
 			state = "the mode is Off, so your own minReplicas applies"
-		case !d.Applied:
-			state = "it was not written"
 		case x.Policy.Mode != schemas.Auto:
 			state = "the mode is " + string(x.Policy.Mode) + ", so it is not written"
+		case !d.Applied:
+			state = "the newest decision was not written"
 		case x.FloorLost && x.AutoscalerMin != nil:
-			state = fmt.Sprintf("it is not in force, because %s now has a minReplicas of %d", x.Autoscaler, *x.AutoscalerMin)
+			state = "somebody else has set that number in " + x.Autoscaler
 		}
 		say("", "The floor is %d: %s.", floorOf(x), state)
+		if x.FloorWhy != "" {
+			say("", "%s", x.FloorWhy)
+		}
+		if d.Shortage != nil && x.Policy.Mode != schemas.Off {
+			say("", "Warning: %s.", (*schemas.Shortage)(d.Shortage))
+		}
+		b.WriteString("\n")
 		if len(d.Moves) > 1 && x.Policy.Mode != schemas.Off {
 			var floors []string
 			for _, m := range d.Moves {
 				floors = append(floors, fmt.Sprintf("%d from %s", m.MinReplicas, m.From.UTC().Format("15:04")))
 			}
-			say("", "It changes with the forecast until the next decision: %s UTC. This one expires at %s.", strings.Join(floors, ", "), stamp(d.Expires))
+			say("", "The newest decision plans at least %s UTC. It expires at %s.", strings.Join(floors, ", "), stamp(d.Expires))
 		}
-		if live := x.LiveFloor; live != nil && d.Live != nil && x.Policy.Mode == schemas.Auto {
+		if live := x.LiveFloor; live != nil && d.Live != nil && x.Policy.Mode != schemas.Off {
 			say("", "Each minute, the controller computes a live floor of up to %d from the newest usage, and the higher floor applies. "+
-				"It adds a pod if that lowers the risk of too few pods by at least 1 in %.0f.", d.Live.MaxReplicas, d.Live.Price)
+				"It adds a pod if that lowers the risk of a bad minute by at least 1 in %.0f.", d.Live.MaxReplicas, d.Live.Price)
 			if live.Replicas > 0 {
 				say("", "The live floor is %d: %s.", live.Replicas, live.Message)
 			} else {
@@ -545,7 +554,9 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 		_, err := io.WriteString(c.Out, b.String())
 		return err
 	}
-	b.WriteString("\n")
+	if !strings.HasSuffix(b.String(), "\n\n") {
+		b.WriteString("\n")
+	}
 	say("", "Why: %s, decided %s", d.Reason, stamp(d.Time))
 	capacity := ""
 	if d.Policy != nil && d.Policy.Capacity != "" && d.Formula != string(schemas.FormulaClassic) && x.Requests[string(schemas.CPU)] > 0 {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/self-scaling/self-scaling/api/client"
 	"github.com/self-scaling/self-scaling/api/rollback"
 	"github.com/self-scaling/self-scaling/api/view"
 	"github.com/self-scaling/self-scaling/api/wire"
@@ -28,53 +30,39 @@ func newEntry(r models.Record, trained []models.Trained) wire.ModelEntry {
 	return view.ModelEntry(r, tally.Summary())
 }
 
-// standing is the accuracy of one forecaster in one part of the next day.
-type standing struct {
-	Forecaster string  `json:"forecaster"`
-	Steps      string  `json:"steps"`
-	RelLoss    float64 `json:"relLoss"`
-	RelMAE     float64 `json:"relMAE"`
-	Series     int     `json:"series"`
-}
-
 // detail has all data of one model.
 type detail struct {
-	wire.ModelEntry
-	Models    []schemas.Model `json:"models"` // by shard, without the scores of each series
-	Standings []standing      `json:"standings"`
+	wire.ModelDetail
+	shards []schemas.Model // its Models, decoded
 }
 
-func newDetail(r models.Record, trained []models.Trained) detail {
-	d := detail{ModelEntry: newEntry(r, trained)}
-	for _, s := range models.Standings(trained) {
-		d.Standings = append(d.Standings, standing{s.Forecaster, fmt.Sprintf("%d-%d", s.Band.First, s.Band.Last), s.RelLoss, s.RelMAE, s.Series})
+// modelLine returns the entries of a store or, without one, of an installation.
+func modelLine(ctx context.Context, o cli.ModelsOptions) ([]wire.ModelEntry, error) {
+	if o.Store == "" {
+		api, err := connect(ctx, o.Server)
+		if err != nil {
+			return nil, err
+		}
+		defer api.Close()
+		all, err := take(api.ModelLine(ctx, client.Query{}), 0)
+		return all.Items, err
 	}
-	for _, t := range trained {
-		m := *t.Model
-		m.Scores = nil
-		d.Models = append(d.Models, m)
-	}
-	return d
-}
-
-// ListModels is selfscale models list.
-func ListModels(ctx context.Context, o cli.ModelsOptions, c cli.Console) error {
 	store, err := OpenStore(ctx, o.Store, true)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer store.Close()
 	var entries []wire.ModelEntry
 	current := false
 	for r, err := range models.Line(ctx, store.Store) {
 		if err != nil {
-			return err
+			return nil, err
 		}
 		trained, err := models.Read(ctx, store.Store, r.Head)
 		e := newEntry(r, trained)
 		switch {
 		case err != nil && schemas.CodeOf(err) == schemas.CodeUnavailable:
-			return err
+			return nil, err
 		case err != nil:
 			e.Damage = err.Error()
 		case !current:
@@ -83,9 +71,22 @@ func ListModels(ctx context.Context, o cli.ModelsOptions, c cli.Console) error {
 		entries = append(entries, e)
 	}
 	if len(entries) == 0 {
-		return store.Nothing("models")
+		return nil, store.Nothing("models")
+	}
+	return entries, nil
+}
+
+// ListModels is selfscale models list.
+func ListModels(ctx context.Context, o cli.ModelsOptions, c cli.Console) error {
+	entries, err := modelLine(ctx, o)
+	if err != nil {
+		return err
 	}
 	if done, err := cli.WriteAnswer(c.Out, o.Output, cli.List[wire.ModelEntry]{Items: entries}); done {
+		return err
+	}
+	if len(entries) == 0 {
+		_, err := fmt.Fprintln(c.Out, "No model has been trained yet. Forecasts use the one that ships with the program.")
 		return err
 	}
 	t := cli.NewTable(
@@ -123,12 +124,7 @@ func note(e wire.ModelEntry) string {
 
 // ShowModel is selfscale models show.
 func ShowModel(ctx context.Context, o cli.ShowModelOptions, c cli.Console) error {
-	store, err := OpenStore(ctx, o.Store, true)
-	if err != nil {
-		return err
-	}
-	defer store.Close()
-	d, err := find(ctx, store, o.Model)
+	d, err := find(ctx, o.ModelsOptions, o.Model)
 	if err != nil {
 		return err
 	}
@@ -140,16 +136,11 @@ func ShowModel(ctx context.Context, o cli.ShowModelOptions, c cli.Console) error
 
 // CompareModels is selfscale models compare.
 func CompareModels(ctx context.Context, o cli.CompareModelsOptions, c cli.Console) error {
-	store, err := OpenStore(ctx, o.Store, true)
+	first, err := find(ctx, o.ModelsOptions, o.First)
 	if err != nil {
 		return err
 	}
-	defer store.Close()
-	first, err := find(ctx, store, o.First)
-	if err != nil {
-		return err
-	}
-	second, err := find(ctx, store, o.Second)
+	second, err := find(ctx, o.ModelsOptions, o.Second)
 	if err != nil {
 		return err
 	}
@@ -160,27 +151,43 @@ func CompareModels(ctx context.Context, o cli.CompareModelsOptions, c cli.Consol
 }
 
 // find returns the model with a name that the user has given.
-func find(ctx context.Context, store *Store, name string) (detail, error) {
-	_, current, err := models.Latest(ctx, store.Store)
-	if schemas.CodeOf(err) == schemas.CodeNotFound {
-		return detail{}, store.Nothing("models")
-	}
+func find(ctx context.Context, o cli.ModelsOptions, name string) (detail, error) {
+	found, err := modelDetail(ctx, o, name)
 	if err != nil {
 		return detail{}, err
 	}
-	r := models.RecordOf(current)
-	if name != models.Current {
-		if r, err = models.Find(ctx, store.Store, name); err != nil {
-			return detail{}, err
+	d := detail{*found, make([]schemas.Model, len(found.Models))}
+	for i, record := range found.Models {
+		if err := json.Unmarshal(record, &d.shards[i]); err != nil {
+			return d, schemas.Errorf(schemas.CodeInvalidData, "model %s: %w", name, err)
 		}
 	}
-	trained, err := models.Read(ctx, store.Store, r.Head)
-	if err != nil {
-		return detail{}, err
-	}
-	d := newDetail(r, trained)
-	d.Current = r.Head.Number == current.Number
 	return d, nil
+}
+
+func modelDetail(ctx context.Context, o cli.ModelsOptions, name string) (*wire.ModelDetail, error) {
+	if o.Store == "" {
+		api, err := connect(ctx, o.Server)
+		if err != nil {
+			return nil, err
+		}
+		defer api.Close()
+		return api.ModelDetail(ctx, name)
+	}
+	store, err := OpenStore(ctx, o.Store, true)
+	if err != nil {
+		return nil, err
+	}
+	defer store.Close()
+	_, current, err := models.Latest(ctx, store.Store)
+	if schemas.CodeOf(err) == schemas.CodeNotFound {
+		return nil, store.Nothing("models")
+	}
+	if err != nil {
+		return nil, err
+	}
+	d, err := view.ModelDetail(ctx, store.Store, current, name)
+	return &d, err
 }
 
 // sideBySide prints models as the columns of a table.
@@ -222,7 +229,7 @@ func sideBySide(w io.Writer, all ...detail) error {
 		return err
 	}
 	for _, d := range all {
-		for i, m := range d.Models {
+		for i, m := range d.shards {
 			fmt.Fprintf(w, "\n%s, shard %s: %s", d.Run, schemas.ShardID(i), m.Verdict)
 		}
 	}
@@ -344,7 +351,7 @@ func sums(d *detail, of func(*schemas.Model) string) string {
 			out = append(out, fmt.Sprintf("and %d more", len(d.Models)-most))
 			break
 		}
-		sum := of(&d.Models[i])
+		sum := of(&d.shards[i])
 		out = append(out, sum[:min(12, len(sum))])
 	}
 	return strings.Trim(strings.Join(out, " "), " ")

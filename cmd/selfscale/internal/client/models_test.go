@@ -48,8 +48,32 @@ func TestAnInstallationRollsBack(t *testing.T) {
 			}
 		})
 	}
-	err := run(t.Context(), cli.RollbackOptions{Model: "train-9", Server: cli.ServerOptions{Server: w.HTTP.URL}}, cli.Console{Out: io.Discard, Log: io.Discard})
+	err := run(t.Context(), cli.RollbackOptions{Model: "train-9", ModelsOptions: cli.ModelsOptions{Server: cli.ServerOptions{Server: w.HTTP.URL}}}, cli.Console{Out: io.Discard, Log: io.Discard})
 	if schemas.CodeOf(err) != schemas.CodeInvalidConfig || !strings.Contains(err.Error(), `but is "train-9"`) {
+		t.Errorf("error %v, want one that names the model", err)
+	}
+}
+
+func TestAnInstallationShowsItsModels(t *testing.T) {
+	ids := []schemas.ComponentID{apitest.Shop("web")}
+	w := apitest.New(t, ids)
+	for i, run := range []string{"train-1", "train-2"} {
+		apitest.Models(t, w.Store, ids, apitest.Now.AddDate(0, 0, i-2), run)
+	}
+	w.Refresh(t)
+	var out strings.Builder
+	o, c := cli.ModelsOptions{Server: cli.ServerOptions{Server: w.HTTP.URL}}, cli.Console{Out: &out}
+	says := func(err error, want string) {
+		t.Helper()
+		if err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+			t.Errorf("%v, it says\n%s\nwant %q", err, &out, want)
+		}
+		out.Reset()
+	}
+	says(client.ListModels(t.Context(), o, c), "* 2 train-2")
+	says(client.ShowModel(t.Context(), cli.ShowModelOptions{ModelsOptions: o, Model: "train-1"}, c), "train-1, shard")
+	says(client.CompareModels(t.Context(), cli.CompareModelsOptions{ModelsOptions: o, First: "1", Second: "current"}, c), "train-1 train-2 (current)")
+	if err := client.ShowModel(t.Context(), cli.ShowModelOptions{ModelsOptions: o, Model: "train-9"}, c); err == nil || !strings.Contains(err.Error(), `"train-9"`) {
 		t.Errorf("error %v, want one that names the model", err)
 	}
 }

@@ -37,6 +37,7 @@ type Cluster struct {
 	mu       sync.Mutex
 	policies map[string]*v1alpha1.ScalingPolicy // by service
 	floors   map[schemas.ComponentID]floor
+	shadows  map[schemas.ComponentID]*schemas.LiveFloor // the live floors of mode Shadow
 
 	trainValues api.TrainValues
 
@@ -249,6 +250,9 @@ func (c *Cluster) Discover(context.Context) ([]controller.Component, error) {
 		x := controller.Component{ID: id, Mode: c.policy(id).Mode, Target: target.Kind + "/" + target.Name, Replicas: target.CurrentReplicas}
 		w := c.sim.Workload(id)
 		x.Least, x.Most = w.MinReplicas, w.MaxReplicas
+		if least, _, err := c.sim.Bounds(id); err == nil {
+			x.MinReplicas = &least
+		}
 		f, ok := c.floors[id]
 		if x.Held, x.Live = ok, f.live; ok && f.replicas > w.MinReplicas {
 			x.Floor, x.Expires = &f.replicas, f.expires
@@ -258,8 +262,18 @@ func (c *Cluster) Discover(context.Context) ([]controller.Component, error) {
 	return out, nil
 }
 
-// Publish implements [controller.Cluster]. It does nothing.
-func (*Cluster) Publish(context.Context, []controller.State) (int, error) { return 0, nil }
+// Publish implements [controller.Cluster]. It keeps only the live floors of mode Shadow.
+func (c *Cluster) Publish(_ context.Context, states []controller.State) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.shadows = map[schemas.ComponentID]*schemas.LiveFloor{}
+	for i := range states {
+		if s := &states[i]; s.Mode == schemas.Shadow {
+			c.shadows[s.ID] = s.Live
+		}
+	}
+	return 0, nil
+}
 
 // ReconcileFloors implements [controller.Cluster].
 func (c *Cluster) ReconcileFloors(_ context.Context, now time.Time, keep func(schemas.ComponentID) bool) (controller.Reconciled, error) {

@@ -31,6 +31,12 @@ func (s Services) Components(context.Context) ([]wire.Component, error) {
 			Autoscaler: "HorizontalPodAutoscaler/" + target.Name, CurrentReplicas: &target.CurrentReplicas, Requests: map[string]float64{},
 			LiveFloor: (*wire.LiveFloor)(s.floors[id].live),
 		}
+		if policy.Mode == schemas.Shadow {
+			c.LiveFloor = (*wire.LiveFloor)(s.shadows[id])
+		}
+		if least, _, err := s.sim.Bounds(id); err == nil {
+			c.AutoscalerMin = &least
+		}
 		for r, v := range s.sim.Workload(id).Requests {
 			c.Requests[string(r)] = v
 		}

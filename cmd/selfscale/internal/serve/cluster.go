@@ -18,6 +18,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/plugins"
 	"github.com/self-scaling/self-scaling/autoscaler/plugins/calendarview"
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterservices"
+	pagelogin "github.com/self-scaling/self-scaling/cmd/internal/login"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/admission"
@@ -75,6 +76,9 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 	}
 	if o.Auth == cli.AuthKubernetes {
 		w.access = access.NewCache(accesskubernetes.New(client.Dynamic, client.TokenKeys, o.Audience), clock.RealClock{})
+		if w.login, err = pagelogin.New(o.Page.Login, accesskubernetes.New(client.Dynamic, nil, ""), log); err != nil {
+			return nil, err
+		}
 	}
 	sampler := usage.New(client, usage.Options{Scope: scope, RecentOnly: o.Prometheus.Server != "", Log: log})
 	w.usage, w.measured = sampler, sampler.Measured()

@@ -65,6 +65,7 @@ type world struct {
 	backfill time.Duration
 	// access is nil if everybody may do everything.
 	access *access.Cache
+	login  api.Login
 	// retention configures what the store keeps.
 	retention artifact.SweepOptions
 	sweeps    *controller.Retention // nil if nothing is deleted unasked
@@ -202,7 +203,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 	s.api, err = api.New(api.Config{
 		View: s.view, Services: w.services, TrainValues: w.trainValues, Submitter: runs.Submitter(s.pipelines.Submitter()), Pipelines: workflows.All(),
 		Records: records{record.NewReader(store)}, Sweep: s.sweep, Rollback: s.rollBack, Access: w.access, Page: web.Handler(""), Hosts: s.hosts(),
-		Version: version, Refresh: refresh, Simulation: w.simulation, Clock: w.clock, Metrics: s.metrics, Log: log,
+		Login: w.login, Prices: o.Page.Prices, Version: version, Refresh: refresh, Simulation: w.simulation, Clock: w.clock, Metrics: s.metrics, Log: log,
 	})
 	if err != nil {
 		return s, err

@@ -1,0 +1,40 @@
+package view_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/self-scaling/self-scaling/api/view"
+	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+func TestOneFloorAndWhy(t *testing.T) {
+	made := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC)
+	at := func(minute time.Duration) time.Time { return made.Add(minute * time.Minute) }
+	n := view.Newest{Reason: schemas.FloorRaised, Floor: 10, Own: 2, Made: made, Expires: at(45),
+		Moves: schemas.Moves{{From: made, MinReplicas: 5}, {From: at(5), MinReplicas: 10}, {From: at(20), MinReplicas: 2}}}
+	for _, tt := range []struct {
+		mode            schemas.Mode
+		minute          time.Duration
+		has, live, want int32
+		clamps          []wire.Clamp
+		why             string
+	}{
+		{schemas.Auto, 6, 19, 19, 19, nil, "The newest usage asks for it: it rises."},
+		{schemas.Shadow, 6, 2, 19, 19, nil, "The newest usage asks for it: it rises."},
+		{schemas.Auto, 6, 10, 7, 10, nil, "a peak of 2.39 cores (cpu) around 12:00 UTC"},
+		{schemas.Auto, 6, 10, 0, 10, []wire.Clamp{{Before: 12, After: 10, Message: "there is no room"}}, "It is not 12, because there is no room."},
+		{schemas.Auto, 1, 5, 0, 5, nil, "until 12:05 UTC"},
+		{schemas.Auto, 6, 3, 0, 3, nil, "does not have the 10 replicas"},
+		{schemas.Auto, 30, 2, 0, 2, nil, "your own minReplicas"},
+		{schemas.Shadow, 50, 2, 19, 2, nil, "expired at 12:45 UTC"},
+	} {
+		c := &wire.Component{Policy: wire.Policy{Mode: tt.mode, MaxReplicas: 30}, AutoscalerMin: &tt.has, LiveFloor: &wire.LiveFloor{Replicas: tt.live, Message: "it rises"}}
+		d := &wire.Decision{MinReplicas: 10, Clamps: tt.clamps, Demands: []wire.Demand{{Resource: schemas.CPU, Statistic: schemas.Peak, Usage: 2.39, Bucket: made, Replicas: 10}}}
+		if floor, why := n.Present(c, at(tt.minute)), n.Why(c, d, at(tt.minute)); floor != tt.want || !strings.Contains(why, tt.why) {
+			t.Errorf("%+v: the floor is %d: %s", tt, floor, why)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package wire
+
+import (
+	"time"
+
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Savings compares the last days under self-scaling with the same days under the autoscalers alone.
+type Savings struct {
+	From    time.Time     `json:"from" doc:"The start of the first UTC day. The last one is today"`
+	Prices  *Prices       `json:"prices,omitempty" doc:"The prices of the costs; absent if none are set"`
+	Auto    SavingsSum    `json:"auto" doc:"The days in mode Auto: what has happened, and what the autoscalers alone would have done"`
+	Shadow  SavingsSum    `json:"shadow" doc:"The days in mode Shadow: what mode Auto would have done, and what has happened"`
+	Days    []SavingsDay  `json:"days" nullable:"false" doc:"The days of which anything is known, the oldest first"`
+	Items   []SavingsItem `json:"items" nullable:"false" doc:"The namespaces or services, in the order of their names. One that had both modes is there twice"`
+	Total   int           `json:"total" doc:"The number of items on all pages"`
+	Next    string        `json:"next,omitempty" doc:"Cursor of the next page of items; absent on the last"`
+	Loading bool          `json:"loading,omitempty" doc:"Whether the server has just started, and has not read the oldest days yet"`
+	Stale
+}
+
+// Prices are those of what pods request.
+type Prices struct {
+	CoreHour float64 `json:"coreHour" doc:"The price of a CPU core for an hour"`
+	GiBHour  float64 `json:"gibHour" doc:"The price of a GiB of memory for an hour"`
+	Currency string  `json:"currency,omitempty" example:"EUR"`
+}
+
+// SavingsDay is one UTC day.
+type SavingsDay struct {
+	Day    time.Time  `json:"day"`
+	Auto   SavingsSum `json:"auto"`
+	Shadow SavingsSum `json:"shadow"`
+}
+
+// SavingsItem is a namespace or a service, on its days in one mode.
+type SavingsItem struct {
+	Namespace string       `json:"namespace,omitempty"`
+	Service   string       `json:"service,omitempty" doc:"Absent if the item is a whole namespace"`
+	Mode      schemas.Mode `json:"mode" enum:"Shadow,Auto"`
+	SavingsSum
+}
+
+// SavingsSum adds up days of components. What is unknown is absent.
+type SavingsSum struct {
+	KnownDays    int         `json:"knownDays" doc:"The number of days of which anything is known"`
+	BadMinutes   *Comparison `json:"badMinutes,omitempty" doc:"The minutes in which a component needs more than its Ready pods serve"`
+	ReplicaHours *Comparison `json:"replicaHours,omitempty" doc:"The hours of all pods"`
+	PodStarts    *Comparison `json:"podStarts,omitempty" doc:"By how much the number of pods rises from minute to minute, added up"`
+	Cost         *Comparison `json:"cost,omitempty" doc:"The price of what the pods request; absent without prices"`
+	Incomplete   bool        `json:"incomplete,omitempty" doc:"Whether podStarts and cost leave out days that an earlier version has recorded"`
+}
+
+// Comparison is an amount under both ways of scaling.
+type Comparison struct {
+	With  float64 `json:"with" doc:"With self-scaling"`
+	Alone float64 `json:"alone" doc:"With the autoscaler alone"`
+	Saved float64 `json:"saved" doc:"alone - with. Below 0, it is a cost"`
+}
