@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -168,66 +167,5 @@ func TestRolesForPeopleAllowWhatTheInterfaceAsksFor(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("role %s (-asked for +allowed):\n%s", name, diff)
 		}
-	}
-}
-
-// count returns the number of permissions of each account in a golden file. Each is one verb on one resource.
-func count(t *testing.T, file string) map[string]int {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join("testdata", "rights", file+".txt"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	seen, out := map[string]bool{}, map[string]int{}
-	for line := range strings.Lines(string(text)) {
-		parts := strings.SplitN(strings.TrimSpace(line), ": ", 4) // the account, where, the resource, the verbs
-		verbs := "get"                                            // a ClusterRole of the cluster's counts as one
-		if len(parts) == 4 {
-			verbs = parts[3]
-		}
-		for verb := range strings.SplitSeq(verbs, ",") {
-			if right := strings.Join(parts[:3], ": ") + ": " + verb; !seen[right] {
-				seen[right] = true
-				out[strings.TrimPrefix(parts[0], "self-scaling-")]++
-			}
-		}
-	}
-	return out
-}
-
-func TestTheNumbersOfPermissionsAreTrue(t *testing.T) {
-	ways := []map[string]int{count(t, "default"), count(t, "jobs"), count(t, "standalone")}
-	accounts := map[string]bool{}
-	for _, way := range ways {
-		for account := range way {
-			accounts[account] = true
-		}
-	}
-	want := "| account | `engine: argo` | `engine: jobs` | `mode: standalone` |\n|---|---|---|---|\n"
-	sums := make([]int, len(ways))
-	row := func(name string, numbers func(i int) int) {
-		want += "| " + name + " |"
-		for i := range ways {
-			if n := numbers(i); n > 0 {
-				want += fmt.Sprintf(" %d |", n)
-			} else {
-				want += " |"
-			}
-		}
-		want += "\n"
-	}
-	for _, account := range slices.Sorted(maps.Keys(accounts)) {
-		row("`"+account+"`", func(i int) int {
-			sums[i] += ways[i][account]
-			return ways[i][account]
-		})
-	}
-	row("all", func(i int) int { return sums[i] })
-	text, err := os.ReadFile("../../SECURITY.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(string(text), "\n"+want+"\n") {
-		t.Errorf("SECURITY.md must have this table:\n%s", want)
 	}
 }

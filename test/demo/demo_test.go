@@ -134,7 +134,7 @@ func TestDemoKeepsItsPromises(t *testing.T) {
 	}
 }
 
-var claim = regexp.MustCompile(`\*\*(\d+) % fewer minutes with too few pods, for (\d+) % (more|fewer) replica-hours\*\*`)
+var claim = regexp.MustCompile(`\*\*(\d+) % fewer bad minutes, for (\d+) % (more|fewer) replica-hours\*\*`)
 
 // holdReadme fails the test if the README promises more than was measured, or much less.
 func holdReadme(t *testing.T, fewer, more float64) {
