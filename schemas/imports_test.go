@@ -141,8 +141,8 @@ var linked = map[string][]string{
 	"gorgonia.org/gorgonia/": {"cmd/trainer", "cmd/selfscale"},
 	"github.com/minio/":      {"cmd/review", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale"},
 	"k8s.io/client-go/":      {"cmd/collector", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale"},
-	// The types of everything, see controller/cluster/clientset: not for the steps.
-	"k8s.io/client-go/kubernetes/": {"cmd/controller", "cmd/api", "cmd/selfscale"},
+	// The types of everything, see controller/cluster/clientset: not for the steps and the command line.
+	"k8s.io/client-go/kubernetes/": {"cmd/controller", "cmd/api"},
 	"github.com/argoproj/":         {"cmd/controller", "cmd/api"},
 	"gonum.org/v1/plot/":           {"cmd/selfscale"},
 	// Who starts runs, and the steps, which belong to the trace of their run.

@@ -22,11 +22,11 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/admission"
-	"github.com/self-scaling/self-scaling/controller/cluster/clientset"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterinference"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
-	"github.com/self-scaling/self-scaling/controller/cluster/monitoring"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim"
+	"github.com/self-scaling/self-scaling/controller/cluster/slim/monitoring"
 	"github.com/self-scaling/self-scaling/controller/cluster/usage"
 	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/forecast/train"
@@ -99,11 +99,7 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		if err != nil {
 			return nil, err
 		}
-		all, err := clientset.For(client)
-		if err != nil {
-			return nil, err
-		}
-		server, err := monitoring.Connect(context.Background(), all, config, o.Prometheus.Server, login)
+		server, err := monitoring.Connect(context.Background(), slim.For(client), config, o.Prometheus.Server, login)
 		if err != nil {
 			return nil, err
 		}
