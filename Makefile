@@ -25,7 +25,7 @@ BENCH ?= .
 SHOTS ?= bin/page
 
 .DEFAULT_GOAL := help
-.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-scale e2e-upgrade fuzz bench build demo generate snapshot release clean
+.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-queues test-newest e2e-scale e2e-upgrade fuzz bench build demo generate snapshot release clean
 
 ##@ Everyday
 
@@ -91,6 +91,9 @@ test-oracle: ## compare our HPA with Kubernetes' own (builds parts of Kubernetes
 test-gitops: ## deploy under a floor with kubectl, Helm and Flux, on an API server with the chart's admission
 	tools="$$(ARGO='$(ARGO)' $(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops .
 
+test-newest: ## by hand: test-oracle and test-gitops with Kubernetes 1.NEWEST=37.3, which takes half an hour to build
+	@GO='$(GO)' .ci/newest '$(or $(NEWEST),37.3)'
+
 test-modules: ## run the tests of the modules below this one that have their own go.mod
 	@set -e; for mod in $$(git ls-files '*/go.mod' ':!test/cluster/tools'); do dir=$${mod%/go.mod}; \
 		echo "# $$dir"; (cd $$dir && $(GO) test -count=1 -timeout 30m ./...); done
@@ -125,7 +128,7 @@ images-twice: ## build the images again, and fail unless they are the same
 
 # The tests by hand take long, or break what the others need.
 E2E := $(GO) test -count=1 -timeout 60m -parallel 6 -tags e2e -v ./test/e2e
-BYHAND := ^Test(Faults|UpgradeFromReleases|Scale|Balance|Latency)
+BYHAND := ^Test(Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency)
 
 e2e: ## run the tests on a real cluster: KUBECONFIG's, or that of make cluster
 	@[ -n "$$KUBECONFIG" ] || { $(MAKE) cluster && $(GO) run ./test/cluster keda; }
@@ -142,6 +145,10 @@ e2e-balance: ## by hand: compare a replay with real autoscalers, for most of an 
 e2e-latency: ## by hand: real requests in three rises, beside twins under the HPA alone, for 17 minutes
 	@$(MAKE) cluster
 	ARGO='$(ARGO)' $(E2E) -run '^TestLatency'
+
+e2e-queues: ## by hand: the recipes for a queue and a model server, beside twins under KEDA alone, for 12 minutes
+	@.ci/need redis-server && $(MAKE) cluster && $(GO) run ./test/cluster keda
+	ARGO='$(ARGO)' $(E2E) -run '^TestQueues'
 
 e2e-scale: ## by hand: a thousand components and ten thousand pods, simulated
 	@$(MAKE) cluster

@@ -49,6 +49,7 @@ const cronGrace = 2 * time.Minute
 // settings are the flags of the controller.
 type settings struct {
 	common
+	loads                                                     loads
 	store, config, listen, metricsListen, apiAccount, webhook string
 	secret                                                    secret
 }
@@ -57,6 +58,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	s := settings{secret: secret{dir: secretPath}}
 	flags := flag.NewFlagSet("controller", flag.ContinueOnError)
 	s.register(flags)
+	s.loads.register(flags)
 	flags.StringVar(&s.store, "store", "", "`URL` of the store")
 	flags.StringVar(&s.config, "config", installation.Path, "`file` with the description of the installation")
 	flags.StringVar(&s.secret.name, "store-secret", "", "`name` of the Secret with the store's URL and credentials, which may be made later. Its files are in "+secretPath)
@@ -159,7 +161,7 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 	p.changes = &changes{Submitter: p.engine.Submitter, cluster: p.client, namespace: s.scope.Namespace, store: p.openStore, keep: keep}
 	p.loop = controller.Config{
 		Cluster: p.watched, Changed: p.watched.Changed(), Runs: runs.Submitter(p.engine.Submitter), Pipelines: p.engine.Pipelines, Store: p.openStore,
-		Usage: p.sampler, Measured: p.sampler.Measured(),
+		Usage: p.sampler, Loads: s.loads.open(install.Prometheus, log), Measured: p.sampler.Measured(),
 		Plans: plans, Suspended: p.engine.Suspended,
 		Backfill: time.Duration(install.Backfill),
 		Training: controller.Training{

@@ -5,8 +5,8 @@ FROM ${GO_IMAGE} AS build
 ARG VERSION=unknown
 ENV CGO_ENABLED=0 GOFLAGS="-buildvcs=false -gcflags=all=-dwarf=false"
 WORKDIR /src
-COPY main.go .
-RUN go build -trimpath -ldflags "-s -w -X main.version=${VERSION}" -o /out/bin/load main.go
+COPY main.go work.go ./
+RUN go build -trimpath -ldflags "-s -w -X main.version=${VERSION}" -o /out/bin/load main.go work.go
 
 FROM scratch AS load
 COPY --from=build /out/bin/load /bin/load

@@ -46,10 +46,11 @@ func (w *workload) triggered(s *schemas.Setup) {
 func (in *input) state(s schemas.Settings) error {
 	queries := map[string]string{}
 	for _, w := range in.Workloads {
-		if s.Load == nil || !w.queued() && len(in.Workloads) > 1 {
-			if s.Load == nil {
-				w.Stated = s
-			}
+		if s.Load == nil {
+			w.Stated = s
+			continue
+		}
+		if !w.queued() && len(in.Workloads) > 1 {
 			continue
 		}
 		query := strings.NewReplacer("$namespace", w.Namespace, "$workload", w.Name).Replace(*s.Load) // names of Kubernetes need no quoting
@@ -89,12 +90,15 @@ func (x *Workload) carry(d *savings.Workload) {
 	if v := x.Load.SuggestedPerPod; v > 0 {
 		x.Capacity += fmt.Sprintf(" (under a backlog, it has served %s)", replicas.Quantity(r, v))
 	}
+	if d.QueueTarget > 0 {
+		x.Capacity += ", and its trigger to count only the work that waits"
+	}
 	if d.MaxWait > 0 {
 		x.Capacity += fmt.Sprintf("; a minute is bad if work waits for more than %s", d.MaxWait)
 	}
 }
 
-// stored takes the load of a store.
+// stored takes what the newest policy in a store says about the load, unless the flags say it. The policy may be nil.
 func (w *workload) stored(h *schemas.History, flags schemas.Settings, policy *schemas.Policy) {
 	w.Stated = flags
 	if s := h.Series[schemas.Custom]; s == nil || policy == nil {

@@ -41,6 +41,8 @@ func (w *Workload) resize(folder string) map[string]string {
 		text := fmt.Sprintf("- {op: add, path: /spec/minReplicas, value: %d}\n- {op: add, path: /spec/maxReplicas, value: %d}\n", s.MinReplicas, s.MaxReplicas)
 		if strings.HasPrefix(w.Autoscaler, "ScaledObject/") {
 			text = strings.ReplaceAll(text, "Replicas", "ReplicaCount")
+		} else { // the autoscaler may be an assumed one
+			text = fmt.Sprintf("- {op: test, path: /spec/maxReplicas, value: %d}\n", w.MaxReplicas) + text
 		}
 		if s.CPUPercent != w.Targets[string(schemas.CPU)] {
 			text += w.targetPatch(s.CPUPercent)

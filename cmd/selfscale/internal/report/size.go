@@ -132,13 +132,17 @@ func (r *Report) sizes() (notes []string) {
 	}
 	change := func(saved float64, unit string) string {
 		if saved < 0 {
-			return fmt.Sprintf("%.2f %s more", -saved, unit)
+			return fmt.Sprintf("cost %.2f more %s", -saved, unit)
 		}
-		return fmt.Sprintf("%.2f %s less", saved, unit)
+		return fmt.Sprintf("save %.2f %s", saved, unit)
 	}
-	text := "Apart from that, pods of another size would request " + change(r.Sizes.Cores, "cores") + " and " + change(r.Sizes.GiB, "GiB") + " on average"
+	parts := []string{change(r.Sizes.Cores, "cores")}
+	if r.Sizes.GiB != 0 {
+		parts = append(parts, change(r.Sizes.GiB, "GiB"))
+	}
 	if r.Priced {
-		text += ", which costs " + change(r.Sizes.Money, "in money") + " on these days"
+		parts = append(parts, change(r.Sizes.Money, "at your prices on these days"))
 	}
+	text := "Apart from that, pods of another size would " + strings.Join(parts, ", and ")
 	return append([]string{text + ":"}, notes...)
 }

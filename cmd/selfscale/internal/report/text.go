@@ -138,6 +138,9 @@ func change(v, from float64) float64 {
 	if from == 0 {
 		return 0
 	}
+	if v > 0 { // something is left
+		v = max(v, from/100)
+	}
 	return math.Round(100 * (v/from - 1))
 }
 
