@@ -86,6 +86,10 @@ prometheus:
   # -- Labels that select the series of this cluster in a server that has those of several, such
   # as {cluster: eu-1}.
   labels: {}
+  # -- Metrics that the load of a policy may read. "vllm:*" allows their series in the policy's own
+  # namespace, and "shop/kafka_*" all their series for the namespace shop. The controller then gets
+  # the login, too.
+  loadMetrics: []
 # -- How much history the first run, and every run of the pipeline full, reads from Prometheus.
 backfill: 672h
 

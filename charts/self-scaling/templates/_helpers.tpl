@@ -159,6 +159,16 @@ app.kubernetes.io/part-of=self-scaling,app.kubernetes.io/instance={{ include "se
 - --log-format=json
 {{- end }}
 {{- $flag := ternary "--" "-" (eq $program "standalone") }}
+{{- if and $root.Values.prometheus.url $root.Values.prometheus.loadMetrics (has $program (list "collector" "controller" "standalone")) }}
+{{- range $root.Values.prometheus.loadMetrics }}
+- {{ printf "%sload-metric=%s" $flag . | quote }}
+{{- end }}
+{{- if eq $program "controller" }}
+{{- range $name, $value := $root.Values.prometheus.labels }}
+- {{ printf "-prometheus-label=%s=%s" $name $value | quote }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if include "self-scaling.servesWebhook" . }}
 - {{ $flag }}webhook={{ include "self-scaling.grant" (list $root "floors") }}
 {{- end }}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/cmd/internal/pageflags"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
+	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
 )
 
 // ServeOptions are the flags of selfscale serve.
@@ -27,9 +28,10 @@ type ServeOptions struct {
 	ClusterOptions
 	// WatchNamespaces are the namespaces of the components; empty means all.
 	WatchNamespaces []string
-	Labels          string            // presets of labels that name a component
-	Prometheus      PrometheusOptions // no server for the metrics API
-	Backfill        time.Duration     // length of the history that the first run reads
+	Labels          string             // presets of labels that name a component
+	Prometheus      PrometheusOptions  // no server for the metrics API
+	LoadMetrics     prometheus.Allowed // what the load of a policy may read
+	Backfill        time.Duration      // length of the history that the first run reads
 	// Calendars and Zones are those of [RunOptions].
 	Calendars, Zones []string
 	// Webhook names the MutatingWebhookConfiguration to serve. PolicySuffix ends the names of new policies.
@@ -115,6 +117,7 @@ OpenTelemetry.`,
 	flags.StringVar(&o.PolicySuffix, "policy-suffix", "", "`text` at the end of the name of each ScalingPolicy that is created for a new service, such as -found")
 	flags.StringVar(&o.Webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served on port 9443 (default: none)")
 	registerPrometheus(flags, &o.Prometheus, "the metrics API")
+	flags.Var(&o.LoadMetrics, "load-metric", "`PATTERN` of the metrics that the load of a policy may read in its own namespace, such as vllm:*, or NAMESPACE/METRIC for all their series; may be given several times")
 	flags.DurationVar(&o.Backfill, "backfill", 0, "length of the history that the first run reads from Prometheus, such as 336h")
 	registerCalendars(flags, &o.Calendars, &o.Zones)
 	flags.StringVar(&o.LogFormat, "log-format", TextOutput, "form of the log on standard error: text or json")

@@ -103,9 +103,11 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		if err != nil {
 			return nil, err
 		}
-		if source, err = prometheus.New(server.URL, client, prometheus.Options{Scope: scope, HTTP: server.HTTP, Labels: o.Prometheus.Labels, Log: log}); err != nil {
+		asked, err := prometheus.New(server.URL, client, prometheus.Options{Scope: scope, HTTP: server.HTTP, Labels: o.Prometheus.Labels, Allowed: o.LoadMetrics, Log: log})
+		if err != nil {
 			return nil, err
 		}
+		source, w.loads = asked, asked
 	}
 	w.collector = func(backfill time.Duration) jobs.Func {
 		return collector.New(source, collector.Options{Backfill: backfill, ByDay: o.Prometheus.Server != ""})

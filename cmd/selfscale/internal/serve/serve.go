@@ -49,6 +49,7 @@ type world struct {
 	cluster     controller.Cluster
 	changed     <-chan struct{} // nil if there is no watch
 	usage       controller.Usage
+	loads       controller.Loads
 	measured    <-chan struct{} // nil if usage does not tell of new readings
 	services    api.Services
 	trainValues api.TrainValuesStore
@@ -182,7 +183,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 	}
 	counts := controller.NewMetrics(0)
 	s.controller, err = controller.New(controller.Config{
-		Cluster: w.cluster, Changed: w.changed, Usage: w.usage, Measured: w.measured, Runs: s.pipelines.Submitter(), Pipelines: workflows.All(),
+		Cluster: w.cluster, Changed: w.changed, Usage: w.usage, Loads: w.loads, Measured: w.measured, Runs: s.pipelines.Submitter(), Pipelines: workflows.All(),
 		Store:     func(context.Context) (*artifact.Store, error) { return store, nil },
 		Plans:     plans,
 		Retention: w.sweeps,
