@@ -110,7 +110,7 @@ type Summary struct {
 	CPULimit float64
 	// Known is the length of all buckets with a row.
 	Known time.Duration
-	// CPU says that a row has its CPU, and Load that one has another load.
+	// CPU says that a row has its CPU, and Load that samples have another load.
 	CPU, Load bool
 	// MemoryPeak is the highest memory of a single pod, 0 if it is unknown.
 	MemoryPeak float64
@@ -123,7 +123,7 @@ func (f *File) Summaries() []Summary {
 	out := make([]Summary, len(f.components))
 	for i, c := range f.components {
 		last := c.buckets[len(c.buckets)-1]
-		out[i] = Summary{c.id, c.requests(f.requests), orZero(c.cpuLimit.newest()), time.Duration(last.at+last.end-last.first) * f.Step, c.cpu.count != nil, c.load.count != nil, c.memoryPeak, c.oomKills >= 0, c.oomKills > 0}
+		out[i] = Summary{c.id, c.requests(f.requests), orZero(c.cpuLimit.newest()), time.Duration(last.at+last.end-last.first) * f.Step, c.cpu.count != nil, f.carries(c), c.memoryPeak, c.oomKills >= 0, c.oomKills > 0}
 	}
 	return out
 }

@@ -35,7 +35,7 @@ func (f *File) Samples(ctx context.Context, from, to time.Time, step time.Durati
 				n := int32(*v)
 				s.Replicas = &n
 			}
-			if c.load.count != nil && (target > 0 || f.load) {
+			if f.carries(c) {
 				s.Custom = &schemas.Metric{Name: columnNames[loadColumn], Target: max(schemas.MinTarget, target), Usage: c.load.at(i)}
 			}
 			if u := c.backlog.at(i); u != nil && minutes == 1 {
@@ -64,6 +64,11 @@ func (f *File) Samples(ctx context.Context, from, to time.Time, step time.Durati
 		}
 	}
 	return nil
+}
+
+// carries reports whether the column load of a component counts.
+func (f *File) carries(c *component) bool {
+	return c.load.count != nil && (f.load || c.loadTarget.newest() > 0)
 }
 
 // at returns the usage in bucket i, or nil if there was no reading.

@@ -79,10 +79,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 		return nil, err
 	}
 	if !slices.ContainsFunc(in.Workloads, func(w *workload) bool { return w.CPU != nil || w.Load != nil }) {
-		if slices.ContainsFunc(components, func(x history.Summary) bool { return x.Load }) {
-			return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: its load must have a target, but has none: name it with --load-target, --queue-target or --hpa", in.Source)
-		}
-		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: must have the CPU usage, but has none", in.Source)
+		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: must have the CPU usage, but has none: a column load needs --load-target, --queue-target or --hpa", in.Source)
 	}
 	requested := false
 	for _, w := range in.Workloads {
