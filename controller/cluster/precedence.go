@@ -35,15 +35,6 @@ func generated(p *v1alpha1.ScalingPolicy) bool {
 	return ours
 }
 
-// offer lets the Helm release of a workload bring its own policy under the name of a generated one. Helm
-// takes over only an object that names the release. It ignores one that is not in the chart.
-func offer(p *v1alpha1.ScalingPolicy, release string) {
-	if release != "" {
-		p.Labels = map[string]string{"app.kubernetes.io/managed-by": "Helm"}
-		p.Annotations = map[string]string{"meta.helm.sh/release-name": release, "meta.helm.sh/release-namespace": p.Namespace}
-	}
-}
-
 // Yield gives up the claims of self-scaling to the settings of a policy, so that a person's server-side
 // apply meets no conflict. It reports whether that has needed a request.
 func (c *Client) Yield(ctx context.Context, p *v1alpha1.ScalingPolicy) (bool, error) {

@@ -98,16 +98,15 @@ func TestAPersonsPolicyWins(t *testing.T) {
 		{"another name, by Helm 4", "", "-git", "helm4", nil},
 		{"the same name, taken by Helm 3", "", "", "helm", []string{"--take-ownership"}},
 		{"the same name, taken by Helm 4", "", "", "helm4", []string{"--take-ownership"}},
-		{"the same name, by the release of the workload, Helm 3", "", "", "helm", nil},
-		{"the same name, by the release of the workload, Helm 4", "", "", "helm4", nil},
+		{"the same name, in an upgrade by Helm 4", "", "", "helm4", []string{"--take-ownership"}},
+		{"the same name, forced in an upgrade by Helm 3", "", "", "helm", []string{"--take-ownership", "--force"}},
 		{"the name of the service, beside a suffix", "-found", "", "helm", nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			key, policies, ours := cluster.ServiceKey{Namespace: "none", Service: fmt.Sprint("shop", i)}, cluster.Policies{}, *client
 			ours.PolicySuffix = tt.ours
 			found := &cluster.Component{ID: schemas.ComponentID{Namespace: key.Namespace, Service: key.Service}}
-			if strings.Contains(tt.name, "release of the workload") {
-				found.Instance = key.Service
+			if strings.Contains(tt.name, "in an upgrade") {
 				check(t, helm(tt.tool, key.Namespace, key.Service, deployment(key.Service)))
 			}
 			must(ours.EnsurePolicies(t.Context(), policies, []*cluster.Component{found}))
