@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -73,6 +74,15 @@ func (w *Workload) Needs(start time.Time, ready []int32) []float64 {
 		}
 	}
 	return out
+}
+
+// Pace lets the autoscaler add and remove only one pod in each of two periods. That keeps one on a
+// queue from swinging between its bounds.
+func (w *Workload) Pace(up, down time.Duration) {
+	w.Behavior = &hpa.Behavior{
+		ScaleUp:   hpa.Rules{Policies: []hpa.Policy{{Value: 1, Period: up}}},
+		ScaleDown: hpa.Rules{Stabilization: down, Policies: []hpa.Policy{{Value: 1, Period: down}}},
+	}
 }
 
 // fewestBusy is the number of minutes with a backlog from which a capacity is suggested.

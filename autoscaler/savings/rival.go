@@ -14,7 +14,7 @@ import (
 var (
 	rivalTargets = []float64{.4, .5, .6, .7, .8}
 	// rivalQueues are the lengths of the queue for each pod, in seconds of its work.
-	rivalQueues         = []float64{5, 20, 60, 180}
+	rivalQueues         = []float64{1, 3, 10, 30}
 	rivalStabilizations = []time.Duration{5 * time.Minute, 15 * time.Minute, 30 * time.Minute}
 )
 
@@ -58,6 +58,7 @@ func settled(w *Workload, own []replay.Totals, from, to time.Time, prices ...tun
 				tuned.SetTarget(target)
 			} else {
 				tuned.QueueTarget = target * w.Serves(schemas.Custom)
+				tuned.Pace(max(time.Minute, w.StartUp/2), window)
 			}
 			tuned.StabilizeDown(window)
 			days, err := daily(&tuned, from, to)

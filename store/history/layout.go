@@ -201,7 +201,7 @@ func (f *file) layout(header []string, numeric []bool) ([]column, error) {
 	case has(cpuColumn, memoryColumn, valueColumn, loadColumn):
 		for i, c := range columns {
 			switch {
-			case c.kind == valueColumn && has(cpuColumn, memoryColumn):
+			case c.kind == valueColumn && has(cpuColumn, memoryColumn), (c.kind == loadColumn || c.kind == backlogColumn) && !carries:
 				columns[i].kind = ignored
 			case columnOf(c.header).kind == ignored && f.isTag(c.header, has(podColumn)):
 				columns[i].kind = tagColumn

@@ -291,6 +291,11 @@ func TestTheMetricOfAnAutoscalerIsReadWithTheRest(t *testing.T) {
 			if len(got) != 1 {
 				t.Fatalf("%d samples, want 1", len(got))
 			}
+			if m := tt.want; m != nil && m.Usage != nil {
+				if recent := f.RecentMetric(got[0].Component, m.Name); !slices.Contains(recent, m.Usage.Max) || !slices.Contains(got[0].Minutes[schemas.Custom], m.Usage.Max) {
+					t.Errorf("the last hour is %v and the bucket %v, want the readings in both", recent, got[0].Minutes)
+				}
+			}
 			if diff := cmp.Diff(tt.want, got[0].Custom); diff != "" {
 				t.Errorf("metric (-want +got):\n%s", diff)
 			}

@@ -64,16 +64,18 @@ func secondWeek(t *testing.T, w sim.Workload) replay.Totals {
 	return days[w.Component].days(7, 14)
 }
 
-// tunedKEDA returns the workload with the threshold, window and minReplicaCount that have the fewest bad
+// tunedKEDA returns the workload with the threshold, pace and minReplicaCount that have the fewest bad
 // minutes for a cost. It may know the judged week, which self-scaling does not.
 func tunedKEDA(t *testing.T, w sim.Workload, replicaMinutes float64) sim.Workload {
 	best, least := w, math.Inf(1)
-	for _, factor := range []float64{1, 2, 4, 8, 16, 64} {
-		for _, window := range []time.Duration{5, 15, 60} {
-			for pods := int32(1); float64(pods)*weekLong <= replicaMinutes; pods++ {
+	most := int32(1.01 * replicaMinutes / weekLong)
+	for _, factor := range []float64{.2, .5, 1, 4, 16} {
+		for _, pace := range [][2]time.Duration{{}, {1, 5}, {2, 15}, {5, 15}, {5, 30}} {
+			for _, pods := range []int32{1, most * 2 / 3, most - 1, most} {
 				x := w
-				x.QueueTarget, x.MinReplicas = factor*w.QueueTarget, pods
-				x.StabilizeDown(window * time.Minute)
+				if x.QueueTarget, x.MinReplicas = factor*w.QueueTarget, max(1, pods); pace[0] > 0 {
+					x.Pace(pace[0]*time.Minute, pace[1]*time.Minute)
+				}
 				got, err := replay.Run(replay.Config{}, &x.Workload, demo.ReplayStart.Add(7*day), make([]int32, weekLong), nil)
 				check(t, err)
 				if bad := float64(got.UnderProvisionedMinutes) + weekLong*max(0, got.ReplicaMinutes-1.01*replicaMinutes); bad < least {
