@@ -25,7 +25,7 @@ BENCH ?= .
 SHOTS ?= bin/page
 
 .DEFAULT_GOAL := help
-.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-queues test-newest e2e-scale e2e-upgrade fuzz bench build demo generate snapshot release clean
+.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-manual e2e-queues test-newest e2e-scale e2e-upgrade fuzz bench build demo generate snapshot release clean
 
 ##@ Everyday
 
@@ -106,7 +106,7 @@ test-closed-loop: ## run weeks against simulated real pods; by hand also LOOP='-
 
 test-page: ## drive the web page in Chromium (installed if missing on Debian); screenshots go to SHOTS=bin/page
 	@.ci/need chromium
-	cd test/page && $(GO) test -count=1 -timeout 40m -tags page -v . -args -screenshots '$(abspath $(SHOTS))'
+	tools="$$(ARGO='$(ARGO)' $(GO) run ./test/cluster path)" && cd test/page && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 40m -tags page -v . -args -screenshots '$(abspath $(SHOTS))'
 
 test-schemathesis: ## hold the REST interface to its own description, with requests that Schemathesis makes (installed on first use)
 	SCHEMATHESIS="$$(.ci/schemathesis)" $(GO) test -count=1 -timeout 20m -tags schemathesis -v -run '^TestSchemathesis' ./test/rest
@@ -149,6 +149,10 @@ e2e-latency: ## by hand: real requests in three rises, beside twins under the HP
 e2e-queues: ## by hand: the recipes for a queue and a model server, beside twins under KEDA alone, for 12 minutes
 	@.ci/need redis-server && $(MAKE) cluster && $(GO) run ./test/cluster keda
 	ARGO='$(ARGO)' $(E2E) -run '^TestQueues'
+
+e2e-manual: ## by hand: the helm, kubectl, argo and curl lines of the manual, in each way to install
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestManual'
 
 e2e-scale: ## by hand: a thousand components and ten thousand pods, simulated
 	@$(MAKE) cluster
