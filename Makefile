@@ -106,7 +106,7 @@ test-closed-loop: ## run weeks against simulated real pods; by hand also LOOP='-
 
 test-page: ## drive the web page in Chromium (installed if missing on Debian); screenshots go to SHOTS=bin/page
 	@.ci/need chromium
-	tools="$$(ARGO='$(ARGO)' $(GO) run ./test/cluster path)" && cd test/page && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 40m -tags page -v . -args -screenshots '$(abspath $(SHOTS))'
+	tools="$$(ARGO='$(ARGO)' $(GO) run ./test/cluster path)" && cd test/page && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 40m -tags page -v . -args -screenshots '$(abspath $(SHOTS))' $(PAGE)
 
 test-schemathesis: ## hold the REST interface to its own description, with requests that Schemathesis makes (installed on first use)
 	SCHEMATHESIS="$$(.ci/schemathesis)" $(GO) test -count=1 -timeout 20m -tags schemathesis -v -run '^TestSchemathesis' ./test/rest
