@@ -128,7 +128,7 @@ images-twice: ## build the images again, and fail unless they are the same
 
 # The tests by hand take long, or break what the others need.
 E2E := $(GO) test -count=1 -timeout 60m -parallel 6 -tags e2e -v ./test/e2e
-BYHAND := ^Test(Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency)
+BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency)
 
 e2e: ## run the tests on a real cluster: KUBECONFIG's, or that of make cluster
 	@[ -n "$$KUBECONFIG" ] || { $(MAKE) cluster && $(GO) run ./test/cluster keda; }
