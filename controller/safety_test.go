@@ -22,7 +22,7 @@ func TestTheNightTakesBackWhatHasHarmed(t *testing.T) {
 	}}))
 	w.turn("store", "accuracy")
 	choices, err := tuning.Newest(t.Context(), w.store, noon)
-	if c := choices[web("web")]; err != nil || c == nil || !strings.Contains(c.Worse, "short of pods for 30 minutes") {
+	if c := choices[web("web")]; err != nil || c == nil || !strings.Contains(c.Worse, "had 30 bad minutes") {
 		t.Errorf("the choice is %+v, %v; want it to tell of the harm", c, err)
 	}
 }

@@ -62,10 +62,12 @@ func minutesOf(ctx context.Context, s *samples.Snapshot, c *wire.Component, shad
 	if err != nil {
 		return out, nil // the floors are known without a replay
 	}
+	out.ReplicasAlone = slices.Repeat([]int32{-1}, len(out.Floor))
 	for i, m := range compared[first:] {
 		if !m.Known || out.Floor[i] < 0 {
 			continue
 		}
+		out.ReplicasAlone[i] = m.PodsAlone
 		if out.Compared++; m.Bad {
 			out.Bad = append(out.Bad, i)
 		}

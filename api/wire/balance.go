@@ -25,7 +25,7 @@ type BalanceSum struct {
 	ShortMinutes      int     `json:"shortMinutes" doc:"The minutes in which a component needs more than its Ready pods serve, with self-scaling"`
 	ShortMinutesAlone int     `json:"shortMinutesAlone" doc:"The same minutes with the autoscaler alone"`
 	AvoidedMinutes    int     `json:"avoidedMinutes" doc:"shortMinutesAlone - shortMinutes. It is below 0 if self-scaling has made it worse"`
-	Peaks             int     `json:"peaks" doc:"The number of times in which a component is short of pods, with self-scaling or with the autoscaler alone"`
+	Peaks             int     `json:"peaks" doc:"The number of times in which a component has bad minutes, with self-scaling or with the autoscaler alone"`
 	CoveredPeaks      int     `json:"coveredPeaks" doc:"The number of those in which it has enough pods with self-scaling"`
 	ReplicaHours      float64 `json:"replicaHours" doc:"The hours of all pods, with self-scaling"`
 	ReplicaHoursAlone float64 `json:"replicaHoursAlone" doc:"The hours of all pods with the autoscaler alone"`
@@ -40,12 +40,12 @@ type ComponentBalance struct {
 	Minutes           int          `json:"minutes" doc:"The number of minutes that are known. The others do not count"`
 	ShortMinutes      int          `json:"shortMinutes" doc:"The minutes in which the component needs more than its Ready pods serve, with self-scaling"`
 	ShortMinutesAlone int          `json:"shortMinutesAlone" doc:"The same minutes with the autoscaler alone"`
-	Peaks             int          `json:"peaks" doc:"The number of times in which the component is short of pods, with self-scaling or with the autoscaler alone"`
+	Peaks             int          `json:"peaks" doc:"The number of times in which the component has bad minutes, with self-scaling or with the autoscaler alone"`
 	CoveredPeaks      int          `json:"coveredPeaks" doc:"The number of those in which it has enough pods with self-scaling"`
 	ReplicaHours      float64      `json:"replicaHours" doc:"The hours of all pods, with self-scaling"`
 	ReplicaHoursAlone float64      `json:"replicaHoursAlone" doc:"The hours of all pods with the autoscaler alone"`
 	Match             int32        `json:"match" minimum:"0" maximum:"100" doc:"How well a replay of what has happened agrees with it: the minutes in which it has the real number of replicas, or one more or less, in percent"`
-	Missed            []MissedPeak `json:"missed,omitempty" doc:"The worst times in which the component was short of pods with self-scaling, in the order of time"`
+	Missed            []MissedPeak `json:"missed,omitempty" doc:"The worst times in which the component had bad minutes with self-scaling, in the order of time"`
 }
 
 // MissedPeak is a time in which a component is short of pods.

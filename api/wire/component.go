@@ -120,7 +120,7 @@ type Policy struct {
 
 	Quantile     float64 `json:"quantile" doc:"The quantile of the forecast that the floor is computed from, in percent. 0 means that a floor is not worth its price"`
 	QuantileFrom string  `json:"quantileFrom,omitempty" doc:"The source of quantile: policy, or replay if a replay of the last days has chosen it; absent for the default"`
-	Protection   string  `json:"protection,omitempty" doc:"The price of a minute with too few pods, for that choice: economy, balanced, strict or a number"`
+	Protection   string  `json:"protection,omitempty" doc:"The price of a bad minute, for that choice: economy, balanced, strict or a number"`
 	Tuning       string  `json:"tuning,omitempty" doc:"apply if self-scaling sets the target of the autoscaler; absent or advise if it only advises a better one"`
 	MaxTarget    float64 `json:"maxTarget,omitempty" doc:"The highest target CPU utilization that self-scaling sets or advises, in percent; absent for the default, 80"`
 	TunedTarget  float64 `json:"tunedTarget,omitempty" doc:"The target CPU utilization that self-scaling sets in the autoscaler, in percent; absent if the user's own holds"`

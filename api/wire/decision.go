@@ -96,7 +96,7 @@ type Plateau struct {
 
 // Live has the terms of live floors.
 type Live struct {
-	Price       float64 `json:"price" doc:"The price of a minute with too few pods, in minutes of one pod"`
+	Price       float64 `json:"price" doc:"The price of a bad minute, in minutes of one pod"`
 	PerPod      float64 `json:"perPod" doc:"The load that one pod serves, in cores or in the unit of the metric"`
 	MaxReplicas int32   `json:"maxReplicas" doc:"The highest live floor"`
 	Metric      string  `json:"metric,omitempty" doc:"The load that live floors follow; absent for the CPU usage"`

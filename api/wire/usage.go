@@ -39,12 +39,13 @@ type History struct {
 
 // Minutes says how a component was scaled, with a number for each minute.
 type Minutes struct {
-	From     time.Time `json:"from" doc:"The first minute"`
-	Floor    []int32   `json:"floor" nullable:"false" doc:"The number that the autoscaler had or, in mode Shadow, would have had; -1 if it is unknown"`
-	Replicas []int32   `json:"replicas" nullable:"false" doc:"The number of pods; -1 if it is unknown"`
-	Compared int       `json:"compared" doc:"The number of minutes that could be replayed. Of the others, it is unknown whether they were bad"`
-	Bad      []int     `json:"bad,omitempty" doc:"The bad minutes with self-scaling, counted from the first minute"`
-	BadAlone []int     `json:"badAlone,omitempty" doc:"The bad minutes with the autoscaler alone"`
+	From          time.Time `json:"from" doc:"The first minute"`
+	Floor         []int32   `json:"floor" nullable:"false" doc:"The number that the autoscaler had or, in mode Shadow, would have had; -1 if it is unknown"`
+	Replicas      []int32   `json:"replicas" nullable:"false" doc:"The number of pods; -1 if it is unknown"`
+	ReplicasAlone []int32   `json:"replicasAlone,omitempty" doc:"The number of pods with the autoscaler alone; -1 if it is unknown"`
+	Compared      int       `json:"compared" doc:"The number of minutes that could be replayed. Of the others, it is unknown whether they were bad"`
+	Bad           []int     `json:"bad,omitempty" doc:"The bad minutes with self-scaling, counted from the first minute"`
+	BadAlone      []int     `json:"badAlone,omitempty" doc:"The bad minutes with the autoscaler alone"`
 }
 
 // Bucket is the usage of one component in one bucket, summed over its pods.

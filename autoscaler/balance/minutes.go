@@ -8,6 +8,8 @@ type Minute struct {
 	Known bool
 	// Bad and BadAlone say that the Ready pods were too few with self-scaling, and with the autoscaler alone.
 	Bad, BadAlone bool
+	// PodsAlone is the number of pods with the autoscaler alone.
+	PodsAlone int32
 }
 
 // Minutes compares each minute, as [Past.Balance] compares their sums: the other way is like what has
@@ -28,8 +30,8 @@ func (p *Past) Minutes() ([]Minute, error) {
 		if replayed == was.short(i) {
 			replayed = happened
 		}
-		if out[i] = (Minute{!math.IsNaN(n), happened, replayed}); p.Decided != nil {
-			out[i].Bad, out[i].BadAlone = replayed, happened
+		if out[i] = (Minute{!math.IsNaN(n), happened, replayed, max(0, p.Pods[i]+other.begins[i]-was.begins[i])}); p.Decided != nil {
+			out[i].Bad, out[i].BadAlone, out[i].PodsAlone = replayed, happened, p.Pods[i]
 		}
 	}
 	return out, nil

@@ -60,6 +60,9 @@ func TestTheMinutesAddUpToTheBalance(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if got := minutes[day-1].PodsAlone; got != 3 {
+		t.Errorf("at night, the autoscaler alone has %d pods, want 3", got)
+	}
 	bad, alone := 0, 0
 	for _, m := range minutes[hour:] {
 		if m.Bad {

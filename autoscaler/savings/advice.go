@@ -75,7 +75,7 @@ func advise(w *Workload, next *schemas.Choice, least int32, price tuning.Price, 
 	case a.Leave() && paid:
 		parts = []string{"leave it: a change no longer pays"} // as the last week shows
 	case a.Leave() && s.Today.UnderProvisionedMinutes == 0 && next.Alone.Short == 0:
-		parts = []string{"leave it: never short of pods"}
+		parts = []string{"leave it: no bad minutes"}
 	case a.Leave() && s.Advised != s.Today:
 		parts = []string{"leave it: little to gain"}
 	case a.Leave():

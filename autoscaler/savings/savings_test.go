@@ -76,7 +76,7 @@ func TestFloorsComeBeforeARiseThatComesEachDay(t *testing.T) {
 
 func TestNoFloorIsAdvisedWhereItGainsNothing(t *testing.T) {
 	s := of(t, workload(2, 50, .8, steady))
-	if !s.Advice.Leave() || s.Advice.Text != "leave it: never short of pods" || s.Floors != s.Today {
+	if !s.Advice.Leave() || s.Advice.Text != "leave it: no bad minutes" || s.Floors != s.Today {
 		t.Errorf("a steady workload has the advice %+v, and %+v with floors instead of %+v", s.Advice, s.Floors, s.Today)
 	}
 	random := rand.New(rand.NewPCG(3, 2))

@@ -98,6 +98,6 @@ func (t total) worse(price Price) string {
 	if !dearer && t.with.Short <= t.alone.Short+harm {
 		return ""
 	}
-	return fmt.Sprintf("on %d of the last %d days, the component was short of pods for %d minutes and had %.0f replica-hours; with the autoscaler alone, it would have been %d minutes and %.0f replica-hours",
+	return fmt.Sprintf("on %d of the last %d days, the component had %d bad minutes and %.0f replica-hours; with the autoscaler alone, it would have been %d minutes and %.0f replica-hours",
 		t.days, Days, t.with.Short, t.with.Hours, t.alone.Short, t.alone.Hours)
 }

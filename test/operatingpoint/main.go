@@ -41,7 +41,7 @@ func main() {
 	data := flag.String("data", "", "`folder` with series of one's own")
 	days := flag.Int("days", 8, "the last days that are replayed")
 	skip := flag.Int("skip", 0, "days at the end that are left out")
-	prices := flag.String("prices", "10,30,100", "prices of a minute with too few pods")
+	prices := flag.String("prices", "10,30,100", "prices of a bad minute")
 	each := flag.Bool("each", false, "show each component, too")
 	live := flag.Bool("live", true, "with live floors")
 	flag.Parse()
@@ -150,7 +150,7 @@ func write(out io.Writer, prices []tuning.Price, series []traces.Trace, ours [][
 		return err
 	}
 	_, err := fmt.Fprint(out, `
-Minutes short of pods and cost (replica-hours) are in percent of the autoscaler alone. Hot is the share of minutes
+Bad minutes and cost (replica-hours) are in percent of the autoscaler alone. Hot is the share of minutes
 in which pods use more than 90 % of their request. "No forecast" has the minutes that an autoscaler leaves at the same
 cost if its target and stabilization are chosen for each day by such a price, but without floors. "Worst" has the
 minutes that a component is short for longer than with its autoscaler alone.

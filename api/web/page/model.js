@@ -78,19 +78,18 @@ export function since(at, hours) {
 // history turns the buckets of v1/history into columns. What was not measured
 // is null, so that a line breaks there.
 export function history(raw, resource) {
-  const columns = {times: [], mean: [], peak: [], replicas: [], alone: []};
-  const add = (time, usage, replicas, alone) => {
+  const columns = {times: [], mean: [], peak: [], replicas: []};
+  const add = (time, usage, replicas) => {
     columns.times.push(time);
     columns.mean.push(usage?.mean ?? null);
     columns.peak.push(usage?.max ?? null);
     columns.replicas.push(replicas ?? null);
-    columns.alone.push(alone ?? null);
   };
   let expected = null;
   for (const b of raw?.buckets ?? []) {
     const time = instant(b.start) / 1000;
     if (expected !== null && time > expected) add(expected);
-    add(time, b[resource], b.replicas, b.replicasAlone);
+    add(time, b[resource], b.replicas);
     expected = time + raw.stepSeconds;
   }
   return columns;

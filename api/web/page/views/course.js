@@ -98,8 +98,8 @@ function replicaLines(past, history, c, now) {
   // The minutes since the last run are not recorded yet.
   const floor = m ? [...steps(m.floor), [at(m.floor.length), null]] : [];
   const lines = [];
-  if (!shadow && past.alone.some(n => n !== null)) {
-    lines.push({label: 'Replicas with the autoscaler alone', pairs: pairs(past.times.map(t => t + history.stepSeconds), past.alone), colour: 'line-peak', width: 1});
+  if (!shadow && m?.compared > 0) {
+    lines.push({label: 'Replicas with the autoscaler alone', pairs: steps(m.replicasAlone), colour: 'line-peak', width: 1});
   }
   lines.push(
     {label: 'Replicas', pairs: m ? steps(m.replicas) : pairs(past.times, past.replicas), colour: 'line-replicas', width: 1.25},

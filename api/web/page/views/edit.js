@@ -87,7 +87,7 @@ function Form({c, path, known, changed, close}) {
     </fieldset>
     <fieldset disabled=${!write || c.fixed}>
       <legend>Protection</legend>
-      <label>How much a minute without enough pods matters
+      <label>How much a bad minute matters
         <select value=${form.protection} onChange=${e => change({protection: e.currentTarget.value})} title=${docs.protection}>
           <option value="">As set for the service (${words.protection(c.policy.protection).toLowerCase()})</option>
           ${Object.entries(words.protections).map(([value, text]) => html`<option key=${value} value=${value}>${text}</option>`)}

@@ -18,7 +18,7 @@ alone, with the floors that self-scaling sets under it, and with the target util
 it advises as well. What is set on a day comes from the days before it. The demonstration
 needs no cluster and no network.
 
-It prints for how many minutes there were too few pods, and what the pods cost. It writes
+It prints the number of bad minutes, and what the pods cost. It writes
 
   report.html    a page with the worst morning of each workload, to open in a browser
   summary.json   the same figures for programs`,

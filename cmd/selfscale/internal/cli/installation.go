@@ -402,10 +402,10 @@ func newBalance(do *Commands, console Console) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "balance [" + componentArgument + "]",
 		Short: "Show what self-scaling has changed, day by day",
-		Long: `balance compares each day with the same day under the autoscalers alone: the minutes in which
-components had too few pods, and the replica-hours. The row Auto shows what has happened. The row
+		Long: `balance compares each day with the same day under the autoscalers alone: the bad minutes
+and the replica-hours. The row Auto shows what has happened. The row
 Shadow shows what the floors would have done. With a component, the command also lists the worst
-times in which it was short of pods.
+times with bad minutes.
 
 ` + aboutNames,
 		Example: `  selfscale balance

@@ -140,8 +140,8 @@ func newReport(run Func[ReportOptions], console Console) *cobra.Command {
 		Short: "Show what self-scaling would have saved your own services",
 		Long: `report replays the last days of your own workloads minute by minute: with the
 HorizontalPodAutoscaler as it is, with the floors that self-scaling would have set
-under it, and with the target utilization that it advises as well. It prints for how many
-minutes there were too few pods, and what the pods cost. It only reads. It needs no
+under it, and with the target utilization that it advises as well. It prints the number of
+bad minutes, and what the pods cost. It only reads. It needs no
 installation and changes nothing.
 
 The first week of the usage is only learned from. Each later day is judged with what the

@@ -46,9 +46,9 @@ type balance struct {
 }
 
 func tellBalance(c cli.Console, form string, b *wire.Balance, missed bool) error {
-	t := cli.NewTable(cli.Left("\n\nDAY"), cli.Left("\n\nMODE"), cli.Right("\n\nCOMPONENTS"),
-		cli.Right("MINUTES WITH\nTOO FEW PODS\nHPA ALONE"), cli.Right("\nSELF-\nSCALING"),
-		cli.Right("\nREPLICA-HOURS\nHPA ALONE"), cli.Right("\nSELF-\nSCALING"))
+	t := cli.NewTable(cli.Left("\nDAY"), cli.Left("\nMODE"), cli.Right("\nCOMPONENTS"),
+		cli.Right("BAD MINUTES\nHPA ALONE"), cli.Right("SELF-\nSCALING"),
+		cli.Right("REPLICA-HOURS\nHPA ALONE"), cli.Right("SELF-\nSCALING"))
 	known := 0
 	for i := range b.Days {
 		day := &b.Days[i]
@@ -77,7 +77,7 @@ func tellBalance(c cli.Console, form string, b *wire.Balance, missed bool) error
 		return err
 	}
 	var text strings.Builder
-	text.WriteString("\nShort of pods on the last day:\n")
+	text.WriteString("\nBad minutes on the last day:\n")
 	for _, m := range b.Components[0].Missed {
 		fmt.Fprintf(&text, "  %s  for %d min: %d needed, %d Ready, the floor was %d\n", m.Start.UTC().Format("15:04 UTC"), m.Minutes, m.Needed, m.Ready, m.Floor)
 	}
@@ -102,7 +102,7 @@ func headline(day *wire.BalanceDay) string {
 	if minutes < 0 {
 		verb, minutes = strings.Replace(verb, "avoided", "added", 1), -minutes
 	}
-	return fmt.Sprintf("%s, self-scaling %s %d minutes with too few pods. "+cost, when, verb, minutes, hours(sum.SpentHours), hours(sum.SavedHours))
+	return fmt.Sprintf("%s, self-scaling %s %d bad minutes. "+cost, when, verb, minutes, hours(sum.SpentHours), hours(sum.SavedHours))
 }
 
 func hours(h float64) string { return strconv.FormatFloat(h, 'f', 0, 64) }

@@ -77,7 +77,7 @@ func TestThePicturesOfTheDocumentation(t *testing.T) {
 	needed := line{neededInk, "pods that the load needs", morning.Need}
 	for name, svg := range map[string]string{
 		"rise.svg": picture("Ready pods of a real service", morning.Start, needed,
-			line{aloneInk, fmt.Sprintf("HPA alone: too few pods for %d minutes", late), alone},
+			line{aloneInk, fmt.Sprintf("HPA alone: %d bad minutes", late), alone},
 			line{oursInk, fmt.Sprintf("with self-scaling: %d minutes", missed), ours}),
 		"floor.svg": picture("The floor rises before the load, and the HPA adds the rest", morning.Start, needed,
 			line{floorInk, "floor: minReplicas, set by self-scaling", floor},

@@ -170,7 +170,7 @@ func TestTheBehaviorOfTheAutoscalerCounts(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	var queries atomic.Int32
 	out := run(t, cli.ReportOptions{UsageOptions: cli.UsageOptions{Prometheus: cli.PrometheusOptions{Server: server(t, &queries)}, Kubeconfig: kubeconfig(t, api)}, Output: cli.TableOutput})
-	if !strings.Contains(out, "leave it: never short of pods") {
+	if !strings.Contains(out, "leave it: no bad minutes") {
 		t.Errorf("the report is\n%s", out)
 	}
 }

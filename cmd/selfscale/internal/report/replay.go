@@ -52,6 +52,11 @@ func Replay(ctx context.Context, o cli.ReplayOptions, c cli.Console) error {
 	if err != nil {
 		return err
 	}
+	return replayAll(ctx, in, o, c)
+}
+
+// replayAll replays usage that is read already.
+func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Console) error {
 	if err := in.keep(o.Workloads); err != nil {
 		return err
 	}
@@ -252,7 +257,7 @@ func (f *Frontier) best(i int) bool {
 }
 
 func (f *Frontier) chart() *chart.Frontier {
-	out := &chart.Frontier{Title: "Bad minutes and cost of " + counted(len(f.Workloads), "workload", "workloads"), X: "replica-hours", Y: "minutes with too few pods"}
+	out := &chart.Frontier{Title: "Bad minutes and cost of " + counted(len(f.Workloads), "workload", "workloads"), X: "replica-hours", Y: "bad minutes"}
 	for i, x := range f.Ways {
 		out.Points = append(out.Points, chart.Labelled{Label: x.Name, X: x.ReplicaHours, Y: float64(x.BadMinutes), Best: f.best(i)})
 	}

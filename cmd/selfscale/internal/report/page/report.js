@@ -17,14 +17,14 @@
   const signed = p => (p === 0 ? 'same' : `${p > 0 ? '+' : '\u2212'}${Math.abs(p)} %`);
   const colour = p => (p < 0 ? 'good' : p > 0 ? 'bad' : '');
   const date = (t, more) => new Date(t).toLocaleDateString('en-GB', {day: 'numeric', month: 'long', timeZone: 'UTC', ...more});
-  const minutes = n => `${number(n)} ${n === 1 ? 'minute' : 'minutes'}`;
+  const minutes = n => `${number(n)} bad ${n === 1 ? 'minute' : 'minutes'}`;
 
   function tile(label, of) {
     const today = report.total.today;
     const bad = change(of.badMinutes, today.badMinutes), paid = change(cost(of), cost(today));
     return node('div', {}, node('dt', {}, label), node('dd', {},
       node('b', {}, minutes(of.badMinutes)),
-      node('span', {class: 'muted'}, 'with too few pods'), of === today ? '' : node('span', {class: colour(bad)}, ` (${signed(bad)})`), node('br'),
+      of === today ? '' : node('span', {class: colour(bad)}, signed(bad)), node('br'),
       `${number(cost(of))} ${unit}`, of === today ? '' : node('span', {class: colour(paid)}, ` (${signed(paid)})`)));
   }
 
@@ -114,7 +114,7 @@
     const match = w.match === undefined ? null : node('span', {class: 'muted'}, `replay and reality agree in ${w.match} % of the minutes`);
     return node('section', {class: 'card', id: `w${i}`, tabindex: -1},
       node('header', {}, node('h3', {}, m.label), node('span', {class: 'muted'}, m.settings), node('span', {}, w.advice.text), match),
-      node('p', {class: 'muted'}, `${date(m.start * 1000, {weekday: 'long'})}, the worst six hours: ${minutes(m.badToday)} with too few pods today, ${number(m.badAdvised)} with self-scaling and its advice.`),
+      node('p', {class: 'muted'}, `${date(m.start * 1000, {weekday: 'long'})}, the worst six hours: ${minutes(m.badToday)} today, ${number(m.badAdvised)} with self-scaling and its advice.`),
       node('div', {class: 'charts'}, chart('HPA today', m, m.today), chart('With self-scaling, as advised', m, m.advised, m.floor)));
   }
 
