@@ -23,12 +23,11 @@
 //	store        every minute   reads the decisions and the accuracy of the forecasts
 //	balance      after new      writes what self-scaling has changed on the running day, see
 //	             samples        package balance
-//	accuracy     every hour     writes the same of yesterday, and the accuracy of its forecasts,
-//	                            see package accuracy; decides whether a training is needed
+//	accuracy     every hour     decides whether a training is needed, see package accuracy
 //	runs         every 30 s,    logs runs that have ended; starts runs that are due: see
 //	             and when a run [Plan], the first run of an installation, trainings without a
 //	             is due         schedule, see [Training], and an inference soon after a
-//	                            component was switched on or changed
+//	                            component was switched on or changed, and the review of a day
 //	sweep        by schedule    deletes old data from the store, see [Retention]
 //
 // # Restarts

@@ -23,17 +23,18 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// How many components there are: $COMPONENTS of them, where that is set.
-var scaleComponents = func() int {
-	n, err := strconv.Atoi(cmp.Or(os.Getenv("COMPONENTS"), "1000"))
+// How many components there are, and how many pods each has.
+var scaleComponents, scalePods = countOf("COMPONENTS", "1000"), countOf("PODS", "10")
+
+func countOf(variable, usual string) int {
+	n, err := strconv.Atoi(cmp.Or(os.Getenv(variable), usual))
 	if err != nil {
 		panic(err)
 	}
 	return n
-}()
+}
 
 const (
-	scalePods  = 10 // of each
 	scaleNodes = 20
 	// readOnce makes this program take one reading of the cluster, so that what
 	// it takes of time and memory is measured alone.
@@ -269,8 +270,8 @@ func (r *release) seedFromHere(t *testing.T) {
 	fmt.Fprintln(f, "time,service,component,cpu,memory,namespace")
 	for at := end.AddDate(0, 0, -10); at.Before(end); at = at.Add(15 * time.Minute) {
 		for i := range scaleComponents {
-			// A little more than ten pods can carry at the user's utilization.
-			fmt.Fprintf(f, "%s,fleet,c%d,%.3f,%d,%s\n", at.Format(time.RFC3339), i, .8+.01*daily(0, 1)(at), 160<<20, r.namespace)
+			// A little more than the pods can carry at the user's utilization.
+			fmt.Fprintf(f, "%s,fleet,c%d,%.3f,%d,%s\n", at.Format(time.RFC3339), i, float64(scalePods)*(.08+.001*daily(0, 1)(at)), 160<<20, r.namespace)
 		}
 	}
 	address := r.forward(t, "argo", "service/minio", 9000)
