@@ -75,7 +75,11 @@ func TestManual(t *testing.T) {
 			c.kubectl(t, strings.NewReplacer("service: shop", "service: web", "web-0", "web").Replace(web.manifest()), "apply", "--namespace=shop", "--filename=-")
 			s, lines := newShell(t, shop, prometheus), manualLines(t, way)
 			for _, line := range lines {
-				s.enter(t, line)
+				if strings.Contains(line, " port-forward ") {
+					s.enter(t, line) // until the end
+				} else if !t.Run(fmt.Sprintf("%.70s", line), func(t *testing.T) { s.enter(t, line) }) && strings.HasPrefix(line, "helm install ") {
+					return
+				}
 			}
 			if got := shop.get(t, "hpa/web", "{.spec.minReplicas}"); got != "1" || len(lines) < 40 {
 				t.Errorf("after %d lines, minReplicas is %s; want the whole manual, and 1", len(lines), got)
@@ -143,7 +147,11 @@ func (s *shell) enter(t *testing.T, line string) {
 	if exports {
 		line = "printf %s " + variable
 	}
-	eventually(t, line, 3*time.Minute, func() error {
+	limit := 20 * time.Second
+	if strings.Contains(line, "selfscale ") && !strings.Contains(line, "doctor") || strings.Contains(line, " scalingpolicy ") { // they need the first run
+		limit = 3 * time.Minute
+	}
+	eventually(t, line, limit, func() error {
 		out, err := s.output(command(line), s.variables...)
 		if err != nil {
 			return fmt.Errorf("%w\n%s", err, out)
@@ -153,5 +161,4 @@ func (s *shell) enter(t *testing.T, line string) {
 		}
 		return nil
 	})
-	t.Logf("%.100s", line)
 }

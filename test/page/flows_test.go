@@ -167,7 +167,7 @@ func TestComponent(t *testing.T) {
 	}
 
 	var facts string
-	if p.eval(`document.querySelector('.facts').textContent`, &facts); !strings.Contains(facts, "at least 20 replicas") || !strings.Contains(facts, "Evening") {
+	if p.eval(`document.querySelector('.columns .facts').textContent`, &facts); !strings.Contains(facts, "at least 20 replicas") || !strings.Contains(facts, "Evening") {
 		t.Errorf("the facts are %q, want the next announced floor among them", facts)
 	}
 
@@ -241,11 +241,18 @@ func TestManyComponents(t *testing.T) {
 	p.open(w.url)
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
 	p.sees("10,007 components")
-	p.sees("11 components need attention")
+	faults := 11 // and those whose maxReplicas is too low
+	for _, c := range read[wire.ComponentList](w, "v1/components?state=attention").Items {
+		if c.Decision != nil && c.Decision.Shortage != nil {
+			faults++
+		}
+	}
+	attention := fmt.Sprint(faults, " components need attention")
+	p.sees(attention)
 	p.until("only what is near the screen is there", `document.querySelectorAll('tr.row').length < 100`)
 
 	// What is wrong can be read without opening anything, at any width.
-	p.click("a", "11 components need attention")
+	p.click("a", attention)
 	for _, width := range []int64{1280, 1920, 900, 390} {
 		p.see(look{width: width, height: 900})
 		p.sees("Deployment part-999 cannot be scaled.")

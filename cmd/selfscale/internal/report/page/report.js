@@ -47,7 +47,7 @@
   function table() {
     return node('div', {class: 'scroll', tabindex: 0, role: 'region', 'aria-label': 'Workloads'}, node('table', {},
       node('thead', {},
-        node('tr', {}, node('th', {class: 'left'}), node('th', {class: 'left'}), groups.map(([, name]) => node('th', {colspan: 2, scope: 'colgroup'}, name)), node('th')),
+        node('tr', {}, node('td'), node('td'), groups.map(([, name]) => node('th', {colspan: 2, scope: 'colgroup'}, name)), node('td')),
         node('tr', {}, node('th', {class: 'left', scope: 'col'}, 'workload'), node('th', {class: 'left', scope: 'col'}, 'HPA'),
           groups.flatMap(() => [node('th', {scope: 'col'}, 'bad minutes'), node('th', {scope: 'col'}, unit)]), node('th', {class: 'left', scope: 'col'}, 'advice'))),
       node('tbody', {}, report.workloads.map((w, i) => node('tr', {},
@@ -127,7 +127,7 @@
     ...(report.notes ?? []),
   ];
   document.getElementById('report').replaceChildren(
-    node('h1', {}, 'What self-scaling would have saved'),
+    node('h1', {}, 'What self-scaling would have saved and cost'),
     node('p', {class: 'muted'}, `${report.days} ${report.days === 1 ? 'day' : 'days'} of ${report.workloads.length} workloads, ${date(report.from)} to ${date(Date.parse(report.to) - 6e4, {year: 'numeric'})} (UTC), from ${report.source}`),
     report.total.today.replicaHours === 0 ? node('p', {}, report.conclusion[0]) : node('dl', {class: 'tiles'}, tile('HPA today', report.total.today), tile('With self-scaling and its advice', report.total.advised), tile('An HPA alone, tuned as often and as well', report.total.tunedHPA)),
     node('h2', {}, 'Workloads'), table(),
