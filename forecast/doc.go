@@ -15,7 +15,8 @@
 //   - seasonal naive repeats the last season;
 //   - the bank weighs simple candidates, such as medians over days and the last value, by
 //     their errors on the newest days of the series;
-//   - a small neural network, which ships with the package, corrects these weights.
+//   - a small neural network, which ships with the package, corrects these weights. With a
+//     season of 96 steps, a second one reads the series itself and revises the first day.
 //
 // # Requirements
 //
@@ -29,6 +30,6 @@
 //
 // Package traces holds the usage of sixteen real workloads. On their second halves,
 // which the network was not trained on, the mean absolute error of the next day is smaller
-// than that of seasonal naive for twelve of them, and 19 % smaller in the median. The
+// than that of seasonal naive for fourteen of them, and 28 % smaller in the median. The
 // 90 % quantile covers 86 % of the values. [Series.Backtest] measures a series of your own.
 package forecast

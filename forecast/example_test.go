@@ -34,10 +34,10 @@ func Example() {
 		fmt.Printf("%02d:00 median %.0f, 90 %% quantile %.0f\n", hour, day.At(hour, .5), day.At(hour, .9))
 	}
 	// Output:
-	// 00:00 median 102, 90 % quantile 121
-	// 06:00 median 487, 90 % quantile 559
-	// 12:00 median 896, 90 % quantile 985
-	// 18:00 median 502, 90 % quantile 535
+	// 00:00 median 102, 90 % quantile 119
+	// 06:00 median 487, 90 % quantile 555
+	// 12:00 median 896, 90 % quantile 980
+	// 18:00 median 502, 90 % quantile 536
 }
 
 func ExampleSeries_calendar() {

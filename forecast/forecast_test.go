@@ -175,7 +175,7 @@ func TestTheAccuracyIsAsDocumented(t *testing.T) {
 	}
 	slices.Sort(errors)
 	better, _ := slices.BinarySearch(errors, 1)
-	if median := (errors[7] + errors[8]) / 2; better != 12 || math.Abs(median-.81) > .01 || math.Abs(covered-.86) > .01 {
+	if median := (errors[7] + errors[8]) / 2; better != 14 || math.Abs(median-.715) > .01 || math.Abs(covered-.86) > .01 {
 		t.Errorf("better for %d of %d, %.3f in the median, the 90 %% quantile covers %.3f; want what the package comment says", better, len(errors), median, covered)
 	}
 }

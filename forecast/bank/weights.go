@@ -301,11 +301,35 @@ func (h *History) Weigh(t, horizon int) []BandWeights {
 			parts[2] = append(parts[2], part{tried, first - tried.first, last - tried.first})
 		}
 	}
+	var untested []Candidate
+	if !rhythm {
+		untested = append(untested, Rhythm)
+	}
+	if !h.weeksTested(t, horizon) {
+		untested = append(untested, LastWeek, WeekLevel, WeekDrift, MedianWeek)
+	}
 	weights := make([]BandWeights, len(bands))
 	for b, band := range bands {
-		weights[b] = h.weigh(band, parts[b], rhythm)
+		weights[b] = h.weigh(band, parts[b], untested)
 	}
 	return weights
+}
+
+// weeksTested reports whether the tests of the weekly candidates hold for a forecast from origin t.
+// From the third week on, two old weeks outvote the last days: see [usualWeek]. So the week before must
+// pass a test of its own on the last two days, beside yesterday. The test is strict during the third
+// week, when most other tests are from a time at which old weeks could not decide.
+func (h *History) weeksTested(t, horizon int) bool {
+	if t+horizon <= 2*h.week {
+		return true
+	}
+	worse := 1.4
+	if t >= 3*h.week {
+		worse = 5
+	}
+	byWeek, weeks := h.lags.differences(7, t-2*h.period, t)
+	byDay, days := h.lags.differences(1, t-2*h.period, t)
+	return byWeek*float64(days) <= worse*byDay*float64(weeks)
 }
 
 // testable reports whether there is a value in the hour before an origin, and one in the
@@ -324,7 +348,7 @@ func (h *History) measured(from, to int) bool {
 	return false
 }
 
-func (h *History) weigh(band schemas.Band, parts []part, rhythm bool) BandWeights {
+func (h *History) weigh(band schemas.Band, parts []part, untested []Candidate) BandWeights {
 	w := BandWeights{Band: band, MAE: math.NaN(), BaselineMAE: math.NaN(), Loss: math.NaN(), BaselineLoss: math.NaN()}
 	var count [Count]float64
 	var memory [2][Count]float64
@@ -336,8 +360,8 @@ func (h *History) weigh(band schemas.Band, parts []part, rhythm bool) BandWeight
 			count[c] += known[c]
 		}
 	}
-	if !rhythm {
-		count[Rhythm] = 0
+	for _, c := range untested {
+		count[c] = 0
 	}
 	// A candidate with few tested steps is not comparable with the others.
 	most := slices.Max(count[:])

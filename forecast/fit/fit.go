@@ -295,6 +295,7 @@ type machine struct {
 	weights  gorgonia.Nodes
 	home     [][]float32 // the target of the weight decay
 	decay    float64     // see weightDecay
+	clips    bool        // whether a gradient is cut at four times its usual size
 	adam     []moments
 	steps    int
 	offsets  []float64 // of one example
@@ -573,6 +574,9 @@ func (m *machine) step(rate float64) error {
 		for i, g := range grad {
 			if g-g != 0 {
 				return schemas.Errorf(schemas.CodeInvalidData, "gradient %d of %s must be finite, but is %v", i, n.Name(), g)
+			}
+			if most := 16*a.square[i]*root + epsilon; m.clips && g*g > most {
+				g = float32(math.Copysign(math.Sqrt(float64(most)), float64(g)))
 			}
 			a.mean[i] += (1 - beta1) * (g - a.mean[i])
 			a.square[i] += (1 - beta2) * (g*g - a.square[i])

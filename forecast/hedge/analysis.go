@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/self-scaling/self-scaling/forecast/bank"
+	"github.com/self-scaling/self-scaling/forecast/internal/reader"
 	"github.com/self-scaling/self-scaling/forecast/network"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -87,7 +88,7 @@ func (a *Analysis) Bank() (*schemas.Forecast, bool) {
 func (a *Analysis) Network(weights *network.Weights) (*schemas.Forecast, bool) {
 	t := allTools.Get().(*tools)
 	defer allTools.Put(t)
-	f, ok := t.forecaster.Forecast(a.mean, a.series, a.silent+a.steps, weights)
+	f, ok := a.forecast(t, a.mean, a.series, a.silent+a.steps, weights)
 	if !ok {
 		return nil, false
 	}
@@ -96,10 +97,19 @@ func (a *Analysis) Network(weights *network.Weights) (*schemas.Forecast, bool) {
 	if a.peaks == nil {
 		return f, true
 	}
-	if p, ok := t.forecaster.Forecast(a.peaks, a.max, a.silent+min(a.steps, network.PeakHorizon), weights); ok {
+	if p, ok := a.forecast(t, a.peaks, a.max, a.silent+min(a.steps, network.PeakHorizon), weights); ok {
 		f.Peaks = p.Values[a.silent*len(f.Levels):]
 	}
 	return f, true
+}
+
+// forecast returns the forecast of a window. The reader revises that of a network.
+func (a *Analysis) forecast(t *tools, w *network.Window, s *schemas.Series, steps int, weights *network.Weights) (*schemas.Forecast, bool) {
+	f, ok := t.forecaster.Forecast(w, s, steps, weights)
+	if ok && weights != nil {
+		reader.Read(s.Mean[:s.Len()-a.silent], a.period, steps).Revise(f, reader.Shipped())
+	}
+	return f, ok
 }
 
 // Mix returns the mixture of seasonal naive, the bank and a forecast of the network. The

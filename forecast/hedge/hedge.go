@@ -348,7 +348,7 @@ func (t *tally) adapt(r *schemas.BandRecord) {
 const (
 	leastFactor = -1
 	mostFactor  = 1.5
-	mostMove    = 0.25
+	mostMove    = 0.12
 )
 
 func adapted(factor, missed float64) float64 {

@@ -2,6 +2,7 @@ package hedge
 
 import (
 	"github.com/self-scaling/self-scaling/forecast/bank"
+	"github.com/self-scaling/self-scaling/forecast/internal/reader"
 	"github.com/self-scaling/self-scaling/forecast/network"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -38,10 +39,12 @@ func replay(trials int, f *network.Forecaster, h *bank.History, s *schemas.Serie
 		if ok {
 			t.Bank, _ = f.Forecast(w, s, steps, nil)
 		}
+		reading := reader.Read(s.Mean[:origin], period, steps)
 		for i := range weights {
 			t.Network = nil
 			if ok && weights[i] != nil {
 				t.Network, _ = f.Forecast(w, s, steps, weights[i])
+				reading.Revise(t.Network, reader.Shipped())
 			}
 			days[i] = append(days[i], t)
 		}

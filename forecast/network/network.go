@@ -21,6 +21,7 @@ import (
 	"github.com/nlpodyssey/safetensors"
 
 	"github.com/self-scaling/self-scaling/forecast/bank"
+	"github.com/self-scaling/self-scaling/forecast/internal/vector"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -165,16 +166,16 @@ func (p *Pass) Forward(x []float32) []float32 {
 func (p *Pass) begin(x []float32) {
 	copy(p.shared, p.weights.Bias.Data)
 	copy(p.shared[NumOutputs:], p.weights.HiddenBias.Data)
-	multiply(x, p.weights.Direct.Data, p.shared[:NumOutputs])
-	multiply(x, p.weights.Hidden.Data, p.shared[NumOutputs:])
+	vector.Multiply(x, p.weights.Direct.Data, p.shared[:NumOutputs])
+	vector.Multiply(x, p.weights.Hidden.Data, p.shared[NumOutputs:])
 }
 
 // finish computes the output from the shared part and the features of a step.
 func (p *Pass) finish(x []float32) []float32 {
 	copy(p.sum, p.shared)
 	out, hidden := p.sum[:NumOutputs], p.sum[NumOutputs:]
-	multiply(x, p.weights.Direct.Data[numOfBand*len(out):], out)
-	multiply(x, p.weights.Hidden.Data[numOfBand*len(hidden):], hidden)
+	vector.Multiply(x, p.weights.Direct.Data[numOfBand*len(out):], out)
+	vector.Multiply(x, p.weights.Hidden.Data[numOfBand*len(hidden):], hidden)
 	p.active = p.active[:0]
 	for i, v := range hidden {
 		if !(v <= 0) {
@@ -194,25 +195,6 @@ func (p *Pass) finish(x []float32) []float32 {
 		}
 	}
 	return out
-}
-
-// multiply adds the product of a row vector and a matrix to out, eight rows at a time. The
-// order of the additions determines the rounding, and so the last bits of all forecasts.
-func multiply(x, matrix, out []float32) {
-	n := len(out)
-	for ; len(x) >= 8; x, matrix = x[8:], matrix[8*n:] {
-		a, b, c, d, e, f, g, h := x[0], x[1], x[2], x[3], x[4], x[5], x[6], x[7]
-		m0, m1, m2, m3 := matrix[:n], matrix[n:][:n], matrix[2*n:][:n], matrix[3*n:][:n]
-		m4, m5, m6, m7 := matrix[4*n:][:n], matrix[5*n:][:n], matrix[6*n:][:n], matrix[7*n:][:n]
-		for j := range out {
-			out[j] += ((a*m0[j] + b*m1[j]) + (c*m2[j] + d*m3[j])) + ((e*m4[j] + f*m5[j]) + (g*m6[j] + h*m7[j]))
-		}
-	}
-	for i, v := range x {
-		for j := range out {
-			out[j] += v * matrix[i*n+j]
-		}
-	}
 }
 
 // Validate returns an error if the weights have another shape or are not finite.

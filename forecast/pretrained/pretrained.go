@@ -13,6 +13,7 @@ import (
 
 //go:generate go run ./generate
 //go:generate go run ./generate/nowcast
+//go:generate go run ./generate/reader
 
 //go:embed weights.safetensors
 var file []byte

@@ -63,10 +63,11 @@ func TestATrainingThatFindsNothingChangesNothingAndRests(t *testing.T) {
 	}
 }
 
-// The weights before are those of the bank, on which the training can improve.
+// The weights before are those of the bank with a bias, of which the reader removes only a part.
 func TestATrainingThatHoldsOnAllDaysIsAccepted(t *testing.T) {
 	o := train.DefaultOptions()
 	o.Initial = network.New(schemas.DefaultLevels(), 4, rand.New(rand.NewPCG(1, 1)).NormFloat64)
+	o.Initial.Bias.Data[network.NumOutputs-1] = .5
 	o.Fit.Seeds, o.Fit.Epochs, o.Fit.Batch, o.Fit.TuningRate = 1, 3, 128, 3e-3
 	m, weights, err := train.Train(t.Context(), installation(40, 12), o)
 	if err != nil {
