@@ -52,6 +52,8 @@ type Choice struct {
 	Fallback *Outcome `json:"fallback,omitempty"`
 	// Reached is the highest usage that warm pods were seen at. An advised target stays below it.
 	Reached Level `json:"reached,omitzero"`
+	// Timetable is for the live floors. It is nil if no bursts come at fixed minutes.
+	Timetable *Timetable `json:"timetable,omitempty"`
 	// Worse says how the component was worse off for a week than with its autoscaler alone,
 	// if that was the case. Floor and Best are then more careful than the replay suggests.
 	Worse string `json:"worse,omitempty"`

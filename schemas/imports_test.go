@@ -70,8 +70,9 @@ var ours = map[string][]string{
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/pretrained"},
 	"autoscaler/balance":           {"schemas", "schemas/columnar", "autoscaler/live", "autoscaler/replay", "autoscaler/hpa", "store/..."},
-	"autoscaler/live":              {"schemas", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
-	"autoscaler/tuning":            {"schemas", "autoscaler/framework", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
+	"autoscaler/internal":          {"schemas", "forecast/nowcast"},
+	"autoscaler/live":              {"schemas", "autoscaler/internal/timetable", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
+	"autoscaler/tuning":            {"schemas", "autoscaler/framework", "autoscaler/internal/timetable", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
 	// Steps never import each other: they meet in the store.
 	"jobs":           {"schemas", "workflows", "store/artifact"},

@@ -64,6 +64,9 @@ type Rhythm struct {
 	Newest  [RhythmBuckets]float32 `json:"newest"`
 	// NearRises is the mean rise within half an hour of that time.
 	NearRises [RhythmBuckets]float32 `json:"nearRises"`
+
+	// Timetable has the bursts that come at fixed minutes of this time. It is nil if there are none.
+	Timetable *Timetable `json:"timetable,omitempty"`
 }
 
 // LiveFloor is a floor from the usage of the last minutes. The zero value is no floor.

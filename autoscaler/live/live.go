@@ -15,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/internal/timetable"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/forecast/nowcast"
 	"github.com/self-scaling/self-scaling/forecast/pretrained"
@@ -37,6 +38,8 @@ type Reading struct {
 type Nowcast struct {
 	Reading
 	quantiles nowcast.Quantiles
+	burst     bool    // a regular one has raised them
+	most      float64 // the usage that is worth covering
 }
 
 // Look returns the nowcast of the last one of some readings, which has the given time. The readings are
@@ -47,7 +50,9 @@ func Look(r *schemas.Rhythm, leadTime time.Duration, readings []float64, at time
 	if !in.Load(r, readings, at, ahead(leadTime)) || readings[len(readings)-1] > replicas.RangeFactor*float64(r.WeekPeak) {
 		return Nowcast{}
 	}
-	return Nowcast{Reading{at, readings[len(readings)-1], ahead(leadTime)}, pretrained.Nowcast().Forecast(&in)}
+	c := Nowcast{Reading: Reading{at, readings[len(readings)-1], ahead(leadTime)}, quantiles: pretrained.Nowcast().Forecast(&in)}
+	c.burst, c.most = timetable.Correct(&c.quantiles, r.Timetable, readings, at, c.Ahead)
+	return c
 }
 
 // ahead returns the number of minutes from a reading until a pod that it asks for is Ready.
@@ -55,13 +60,13 @@ func ahead(leadTime time.Duration) int { return int((leadTime+time.Minute-1)/tim
 
 // need returns the number of pods with the lowest expected cost.
 func (c *Nowcast) need(l *schemas.Live) Need {
-	out, least := Need{Reading: c.Reading, Metric: l.Metric}, math.Inf(1)
-	if c.Usage == 0 && l.Metric != "" {
+	out, least := Need{Reading: c.Reading, Metric: l.Metric, Burst: c.burst}, math.Inf(1)
+	if c.Usage == 0 && l.Metric != "" && !c.burst {
 		return out // it may sleep
 	}
 	// Before a steep rise, the highest quantiles can be far above all that has ever come of it.
 	seen := float64(max(l.Rhythm.DayPeak, slices.Max(l.Rhythm.Highest[:])))
-	most := min(l.MaxReplicas, replicas.Ceil(max(seen, replicas.NeedFactor*c.Usage), l.PerPod))
+	most := min(l.MaxReplicas, replicas.Ceil(min(c.most, max(seen, replicas.NeedFactor*c.Usage)), l.PerPod))
 	for n := min(replicas.Ceil(c.quantiles[0], l.PerPod), most); n <= most && float64(n) < least; n++ {
 		if cost := float64(n) + l.Price*c.quantiles.Above(float64(n)*l.PerPod); cost < least {
 			least, out.Replicas = cost, n
@@ -79,6 +84,8 @@ type Need struct {
 	Risk float64
 	// Metric is that of [schemas.Live].
 	Metric string
+	// Burst means that a burst usually comes at this time.
+	Burst bool
 }
 
 // Known reports whether there was a usable reading.
@@ -97,6 +104,9 @@ func (n Need) Floor() schemas.LiveFloor {
 		return schemas.LiveFloor{Message: "the metrics API has given no usable reading of the CPU usage in the last minutes"}
 	case n.Replicas == 0:
 		return schemas.LiveFloor{}
+	}
+	if n.Burst {
+		name = "a burst usually comes at this time; " + name
 	}
 	return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("%s was %s at %s UTC; the risk that it needs more than %s %s later is %.1f %%",
 		name, replicas.Quantity(resource, n.Usage), n.At.UTC().Format("15:04"), replicas.Count(n.Replicas-1, "pod"), replicas.Count(int32(n.Ahead), "minute"), 100*n.Risk)}

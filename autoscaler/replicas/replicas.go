@@ -200,7 +200,7 @@ func Plan(in Input) schemas.Decision {
 			continue
 		}
 		if len(course) > 0 {
-			demands = course.add(&d, f, request, in.Idle[r], d.From.Add(in.Interval))
+			demands = course.add(&d, in.besideLive(&d, r), request, in.Idle[r], d.From.Add(in.Interval))
 		}
 		rest(&d, demands, in.Idle[r])
 		d.Demands = append(d.Demands, demands...)

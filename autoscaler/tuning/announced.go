@@ -13,11 +13,11 @@ import (
 // Announced is [Review.Minutes] with announced floors as well. They play no part in a choice.
 func (r *Review) Announced(o *schemas.Outcome, announced schemas.Announcements, each func(*replay.Minute)) error {
 	s := settingOf(o)
-	floors := slices.Clone(r.floorsAt(s.quantile))
+	floors := slices.Clone(r.floorsAt(s))
 	for _, a := range announced {
 		wanted := slices.Repeat([]int32{a.MinReplicas}, len(floors))
 		if a.Times > 0 {
-			wanted = r.multiples(cmp.Or(s.quantile, schemas.DefaultPolicy().Quantile), float64(a.Times))
+			wanted = r.multiples(cmp.Or(s.quantile, schemas.DefaultPolicy().Quantile), float64(a.Times), false)
 		}
 		const move = int(replicas.MoveEvery / time.Minute)
 		for m := int(delay / time.Minute); m < len(floors); m += move {

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/internal/timetable"
 	"github.com/self-scaling/self-scaling/autoscaler/live"
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -44,6 +46,8 @@ func Prepare(k *framework.Candidate, c *schemas.Choice) {
 		if k.Live == nil {
 			p = k.Policy
 			Apply(&p, c.WithoutLive())
+		} else {
+			timetable.Attach(&k.Live.Rhythm, c.Timetable)
 		}
 	}
 	k.Policy = p
@@ -102,13 +106,30 @@ func (r *Review) seen(minute int) time.Time {
 	return r.start.Add(time.Duration(minute)*time.Minute - delay)
 }
 
+// readings returns the load that live floors follow.
+func (p *Past) readings() replay.Trace {
+	if p.Measured != nil && p.Workload.Load() == schemas.CPU {
+		return *p.Measured
+	}
+	return p.Workload.Demand[p.Workload.Load()]
+}
+
+// timetableAt returns the timetable of the night before an instant of the review, or nil.
+func (r *Review) timetableAt(at time.Time) *schemas.Timetable {
+	if r.made.timetables == nil {
+		trace := r.past.readings()
+		rises := timetable.Measure(trace.Start, trace.Values, int(math.Ceil(r.past.lead().Minutes()))+2)
+		for d := range r.days + 1 {
+			r.made.timetables = append(r.made.timetables, rises.Learn(r.start.Add(time.Duration(d)*day)))
+		}
+	}
+	return r.made.timetables[at.Sub(r.start)/day]
+}
+
 // look returns the sight of each minute.
 func (r *Review) look() []sight {
 	p, w := r.past, &r.past.Workload
-	series, trace := p.Series[w.Load()], w.Demand[w.Load()]
-	if p.Measured != nil && w.Load() == schemas.CPU {
-		trace = *p.Measured
-	}
+	series, trace := p.Series[w.Load()], p.readings()
 	out := make([]sight, r.days*minutesADay)
 	var allowed *schemas.Live
 	renew := min(p.each(), 2*series.Step) // a rhythm describes the next hour
@@ -117,6 +138,9 @@ func (r *Review) look() []sight {
 		if since := seen.Sub(series.Start); since%renew == 0 {
 			past := series.Slice(0, int(since/series.Step))
 			allowed = live.Allow(&past, 0, p.perPod(w.Load(), p.capacity(w.Load())), w.MaxReplicas)
+			if allowed != nil {
+				timetable.Attach(&allowed.Rhythm, r.timetableAt(seen))
+			}
 		}
 		if n := int(seen.Sub(trace.Start)/time.Minute) + 1; allowed != nil && 0 < n && n <= len(trace.Values) {
 			out[m] = sight{allowed, live.Look(&allowed.Rhythm, p.lead(), trace.Values[:n], seen)}

@@ -2,6 +2,7 @@ package tuning_test
 
 import (
 	"math"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -12,10 +13,12 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// waves swell and ebb within an hour, at other times on each day.
+// waves swell and ebb within half an hour, at another time of every two hours.
 func waves(at time.Time) float64 {
-	m := at.Sub(today).Minutes()
-	return 3 * math.Exp(.8*math.Sin(m/7.3+3*math.Sin(m/97))+.4*math.Sin(m/41))
+	const every = 2 * 60 * 60
+	top := 20 + 80*rand.New(rand.NewPCG(uint64(at.Unix()/every), 1)).Float64()
+	x := (float64(at.Unix()%every)/60 - top) / 8
+	return 2 * math.Exp(1.6*math.Exp(-x*x))
 }
 
 func TestLiveFloorsCatchWhatHasNoRhythm(t *testing.T) {
@@ -25,10 +28,11 @@ func TestLiveFloorsCatchWhatHasNoRhythm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	strict := chosen(t, p, 300).Best // without live floors, only many pods help
 	p.Live = true
 	with, _, err := p.Choose(tuning.Balanced)
-	if err != nil || with.Best.LivePrice == 0 || with.Best.Short > without.Best.Short/2 || with.Best.Hours > without.Best.Hours {
-		t.Fatalf("%+v instead of %+v, %v; want half of the minutes for no more pods", with.Best, without.Best, err)
+	if err != nil || with.Best.LivePrice == 0 || with.Best.Short > without.Best.Short/2 || with.Best.Hours > strict.Hours {
+		t.Fatalf("%+v instead of %+v, %v; want half of the minutes, for no more pods than %+v", with.Best, without.Best, err, strict)
 	}
 	if *with.Fallback != without.Floor {
 		t.Errorf("the fallback is %+v, want %+v", with.Fallback, without.Floor)

@@ -39,10 +39,11 @@ type Review struct {
 
 // made has the forecasts of some days, and the floors at each level of them.
 type made struct {
-	forecasts []*schemas.Forecast
-	floors    map[float64][]int32
-	sights    []sight
-	perPod    []float64 // cores, in each minute
+	forecasts  []*schemas.Forecast
+	floors     map[setting][]int32
+	timetables []*schemas.Timetable // by day
+	sights     []sight
+	perPod     []float64 // cores, in each minute
 }
 
 // Review returns a review of the days from the beginning of a UTC day to the end of what is
@@ -51,7 +52,7 @@ func (p *Past) Review(from time.Time) *Review {
 	start := from.Add(-Days * day)
 	return &Review{
 		past: p, start: start, days: int(p.End.Sub(start) / day),
-		made: &made{floors: map[float64][]int32{}}, withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, walked: map[Price]*schemas.Choice{},
+		made: &made{floors: map[setting][]int32{}}, withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, walked: map[Price]*schemas.Choice{},
 	}
 }
 
@@ -82,7 +83,7 @@ func (r *Review) of(s setting) ([]replay.Totals, error) {
 
 // run replays the review with a setting, from the week before the first day on.
 func (r *Review) run(s setting, each func(*replay.Minute)) error {
-	return r.under(s, r.floorsAt(s.quantile), each)
+	return r.under(s, r.floorsAt(s), each)
 }
 
 // under replays the review with the autoscaler and the live floors of a setting, and with decided floors.
@@ -140,15 +141,16 @@ func (r *Review) outcome(s setting, end time.Time) (schemas.Outcome, error) {
 
 // floorsAt returns the floor of each minute: the highest demand, at a level of the peaks, until
 // the controller changes the floor again, and until a pod that starts then is Ready.
-func (r *Review) floorsAt(level float64) []int32 {
-	if r.made.floors[level] == nil {
-		r.made.floors[level] = r.multiples(level, 1)
+func (r *Review) floorsAt(s setting) []int32 {
+	s = setting{quantile: s.quantile, live: min(s.live, 1)} // the price makes no difference
+	if r.made.floors[s] == nil {
+		r.made.floors[s] = r.multiples(s.quantile, 1, s.live > 0)
 	}
-	return r.made.floors[level]
+	return r.made.floors[s]
 }
 
 // multiples is [Review.floorsAt] for a multiple of the demand.
-func (r *Review) multiples(level, times float64) []int32 {
+func (r *Review) multiples(level, times float64, besideLive bool) []int32 {
 	out := make([]int32, r.days*minutesADay)
 	if level == 0 {
 		return out
@@ -174,7 +176,11 @@ func (r *Review) multiples(level, times float64) []int32 {
 		if since := time.Duration(m) * time.Minute; (since-delay)%replicas.MoveEvery == 0 {
 			now := r.start.Add(since)
 			for ; next < len(forecasts) && !forecasts[next].Origin.Add(delay).After(now); next++ {
-				newest[forecasts[next].Resource] = forecasts[next]
+				f := forecasts[next]
+				if besideLive && f.Resource == p.Workload.Load() {
+					f = replicas.WithoutBursts(f, r.timetableAt(now))
+				}
+				newest[f.Resource] = f
 			}
 			floor = 0
 			for resource, f := range newest {
@@ -207,6 +213,11 @@ func (r *Review) forecast() []*schemas.Forecast {
 		}
 		period := schemas.StepsPerDay(s.Step)
 		course := hedge.NewCourse(served, period)
+		// Floors use a forecast until the next one. Each band is tested as a whole.
+		horizon := network.PeakHorizon
+		if first := schemas.Bands(horizon)[0].Last; p.each()+replicas.Covered(p.lead()) < time.Duration(first)*s.Step {
+			horizon = first
+		}
 		var record []schemas.BandRecord
 		for at := r.start; at.Before(p.End); at = at.Add(p.each()) {
 			steps := int(at.Sub(served.Start) / served.Step)
@@ -215,9 +226,9 @@ func (r *Review) forecast() []*schemas.Forecast {
 			}
 			past := served.Slice(0, steps)
 			if record == nil || at.Sub(r.start)%(recordEvery*p.each()) == 0 {
-				record = course.Record(past.Len(), network.PeakHorizon, p.Weights)
+				record = course.Record(past.Len(), horizon, p.Weights)
 			}
-			f, ok := forecast(course, &past, period, record, p.Weights)
+			f, ok := forecast(course, &past, period, horizon, record, p.Weights)
 			if !ok {
 				continue
 			}
@@ -240,14 +251,14 @@ const recordEvery = 96
 
 // forecast returns the forecast of the mixture or, like the default profile, that of the next
 // simpler forecaster that has one.
-func forecast(course *hedge.Course, past *schemas.Series, period int, record []schemas.BandRecord, w *network.Weights) (*schemas.Forecast, bool) {
-	if a, ok := course.Analyse(past.Len(), network.PeakHorizon); ok {
+func forecast(course *hedge.Course, past *schemas.Series, period, horizon int, record []schemas.BandRecord, w *network.Weights) (*schemas.Forecast, bool) {
+	if a, ok := course.Analyse(past.Len(), horizon); ok {
 		byNetwork, _ := a.Network(w)
 		if f, ok := a.Mix(byNetwork, record, nil); ok {
 			return f, true
 		}
 	}
-	return bank.SeasonalNaive(past, period, past.Len(), network.PeakHorizon, schemas.DefaultLevels())
+	return bank.SeasonalNaive(past, period, past.Len(), horizon, schemas.DefaultLevels())
 }
 
 // covers reports whether nearly all minutes of the days before an end are known.

@@ -186,7 +186,7 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 	}
 	if r.past.follows() {
 		fallback := c.Floor
-		c.Fallback, s.ladder = &fallback, liveLadder(price)
+		c.Fallback, c.Timetable, s.ladder = &fallback, r.timetableAt(end), liveLadder(price)
 		if c.Floor, err = s.best(alone, []setting{own}); err != nil {
 			return c, err
 		}

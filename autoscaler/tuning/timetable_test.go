@@ -1,0 +1,71 @@
+package tuning_test
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/live"
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/autoscaler/tuning"
+	"github.com/self-scaling/self-scaling/forecast/bank"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// withJobs returns a component that needs about 4 pods, but 12 to 16 at 17 minutes past each hour and at 03:40.
+func withJobs() *tuning.Past {
+	rng := rand.New(rand.NewPCG(1, 1))
+	p := past(func(at time.Time) float64 {
+		if at.Minute() == 17 || at.Hour() == 3 && at.Minute() == 40 {
+			return 6 + 2*rng.Float64()
+		}
+		return 2 + .1*rng.NormFloat64()
+	})
+	p.Live = true
+	return p
+}
+
+func TestPodsStartForTheMinuteOfABurst(t *testing.T) {
+	p := withJobs()
+	c := chosen(t, p, tuning.Balanced)
+	short, held := 0, 0
+	err := p.Review(today).Minutes(&c.Best, func(m *replay.Minute) {
+		if m.UnderProvisioned {
+			short++
+		}
+		if m.MinReplicas > 8 {
+			held++
+		}
+	})
+	if held /= 7 * 24; err != nil || short > 2 || held > 6 {
+		t.Errorf("%+v: %d of 175 bursts lack pods, and the floor is high for %d minutes an hour, %v; want at most 2 and 6", c.Best, short, held, err)
+	}
+}
+
+func TestADecisionLeavesRegularBurstsToLiveFloors(t *testing.T) {
+	p := withJobs()
+	c := chosen(t, p, tuning.Balanced)
+	now, cpu, readings := today.Add(-45*time.Minute), p.Series[schemas.CPU], p.Workload.Demand[schemas.CPU].Values
+	*cpu = cpu.Slice(0, cpu.Len()-3)
+	f, _ := bank.SeasonalNaive(cpu, 96, cpu.Len(), 16, schemas.DefaultLevels())
+	decide := func(moves, event bool) schemas.Decision {
+		k := &framework.Candidate{Now: now, Moves: moves, Policy: policy(), Series: p.Series, Requests: p.Workload.Requests}
+		k.Policy.CPUUtilizationFrom = "HorizontalPodAutoscaler/web"
+		tuning.Prepare(k, &c)
+		return replicas.Plan(replicas.Input{
+			Now: now, Interval: schemas.DefaultStep, Policy: k.Policy, Requests: k.Requests, Moves: moves, Live: k.Live, Event: event,
+			Forecasts: map[schemas.Resource]*schemas.Forecast{schemas.CPU: f},
+		})
+	}
+	d := decide(true, false)
+	if dead, event := decide(false, false).MinReplicas, decide(true, true).MinReplicas; d.Live == nil || d.MinReplicas > 8 || dead < 12 || event < 12 {
+		t.Fatalf("the floor is %d, without a controller %d, and during an event %d; want the burst in the last two only", d.MinReplicas, dead, event)
+	}
+	floor := new(live.Follower).Follow(d.Live, 2*time.Minute, readings[:len(readings)-44], now).Floor()
+	if floor.Replicas < 15 || !strings.HasPrefix(floor.Message, "a burst usually comes") {
+		t.Errorf("the live floor is %+v, want that of the burst", floor)
+	}
+}
