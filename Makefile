@@ -25,7 +25,7 @@ BENCH ?= .
 SHOTS ?= bin/page
 
 .DEFAULT_GOAL := help
-.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-manual e2e-queues test-newest e2e-scale e2e-upgrade fuzz bench build demo generate snapshot release clean
+.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint lint-python compare-chronos systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-manual e2e-queues test-newest e2e-scale e2e-upgrade fuzz bench build demo generate snapshot release clean
 
 ##@ Everyday
 
@@ -53,6 +53,9 @@ lint: ## check form: gofmt, vet, staticcheck, go.mod, import arrows
 		$(GO) -C $$module run $(STATICCHECK) -tags $(TAGS) ./...; \
 		$(GO) -C $$module mod tidy -diff; done
 	$(GO) test -count=1 ./schemas -run 'Imports|Violations'
+
+lint-python: ## check the types of test/chronos with mypy (installed on first use)
+	"$$(.ci/python mypy==2.5.0)" -m mypy --config-file test/chronos/mypy.ini test/chronos
 
 systems: ## check that the command line compiles for Windows and macOS, too
 	GOOS=windows $(GO) vet ./cmd/selfscale
@@ -110,6 +113,11 @@ test-page: ## drive the web page in Chromium (installed if missing on Debian); s
 
 test-schemathesis: ## hold the REST interface to its own description, with requests that Schemathesis makes (installed on first use)
 	SCHEMATHESIS="$$(.ci/schemathesis)" $(GO) test -count=1 -timeout 20m -tags schemathesis -v -run '^TestSchemathesis' ./test/rest
+
+compare-chronos: ## by hand: our forecasts beside those of Chronos-2 on DATA=series.csv (installs PyTorch, downloads the model)
+	@mkdir -p bin/chronos
+	$(GO) run ./cmd/selfscale backtest --data '$(or $(DATA),$(error DATA must name a file of series))' --origins $(or $(ORIGINS),4) --export bin/chronos/windows
+	"$(or $(PYTHON),$$(.ci/python chronos-forecasting==3.0.0))" test/chronos/compare.py --answers bin/chronos/answers bin/chronos/windows
 
 load: ## by hand: the REST interface's program under load, and without a store, for 15 minutes
 	$(GO) test -count=1 -timeout 40m -tags load -v ./test/rest $(if $(LOAD),-args $(LOAD))

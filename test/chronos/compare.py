@@ -162,7 +162,7 @@ def main() -> None:
         sys.exit(f"DIR must be a folder that selfscale backtest --export has written, but: {error}")
     groups = {name: windows for name, (windows, _) in exports.items()}
     every = [w for windows in groups.values() for w in windows]
-    print(f"{len(every)} windows; each new one takes about half a second", file=sys.stderr)
+    print(f"{len(every)} windows; each new one takes up to a second", file=sys.stderr)
     theirs = mean(ask(w, args.answers) for w in every)
     groups |= {"all": every, "with a short rhythm": [w for w in every if w.has_rhythm()]}
     print("| windows | number | first hour, 0.8 | first hour, 0.9 | whole horizon, median | whole horizon, 0.9 |\n" + "|---" * 6 + "|")
