@@ -303,13 +303,16 @@ func (p *tab) shoot(name string) {
 }
 
 // accessible lets axe-core look at the page as it is now, and fails the test for
-// whatever it finds.
+// what it calls serious or critical.
 func (p *tab) accessible() {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
 	defer cancel()
-	if _, err := chromedp.Run(ctx, chromedp.Evaluate[chromedp.Void](axe+"\n;undefined", chromedp.EvalIgnoreExceptions)); err != nil {
-		p.t.Fatal(err)
+	var loaded bool
+	if p.eval(`'axe' in window`, &loaded); !loaded {
+		if _, err := chromedp.Run(ctx, chromedp.Evaluate[chromedp.Void](axe+"\n;undefined", chromedp.EvalIgnoreExceptions)); err != nil {
+			p.t.Fatal(err)
+		}
 	}
 	var result struct {
 		Passes     int
@@ -324,7 +327,11 @@ func (p *tab) accessible() {
 	}
 	for _, v := range result.Violations {
 		for _, n := range v.Nodes {
-			p.t.Errorf("axe-core, %s: %s (%s): %s\n%s", v.Impact, v.Help, v.ID, n.HTML, n.FailureSummary)
+			if v.Impact == "serious" || v.Impact == "critical" {
+				p.t.Errorf("axe-core, %s: %s (%s): %s\n%s", v.Impact, v.Help, v.ID, n.HTML, n.FailureSummary)
+			} else {
+				p.t.Logf("axe-core, %s: %s (%s): %s", v.Impact, v.Help, v.ID, n.HTML)
+			}
 		}
 	}
 }

@@ -1,7 +1,7 @@
 // Package page holds the web page to what it promises, in a real browser: what each
 // view shows, by mouse and by keyboard alone, in both colours and on a narrow
 // screen, where data is missing and where the server is gone; that nothing is
-// written to the console, and that axe-core finds nothing.
+// written to the console, and that axe-core finds nothing serious.
 //
 //	make test-page
 //

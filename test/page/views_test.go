@@ -28,7 +28,7 @@ var views = []struct{ name, hash, ready string }{
 }
 
 // Every view, in both colours and both widths: nothing in the console, nothing
-// for axe-core, and nothing wider than the window.
+// serious for axe-core, and nothing wider than the window.
 func TestViews(t *testing.T) {
 	w := newWorld(t, setup{})
 	w.saved(6)
@@ -38,27 +38,29 @@ func TestViews(t *testing.T) {
 	if _, err := w.submitter.Wait(t.Context(), "infer-1"); err != nil {
 		t.Fatal(err)
 	}
-	for _, v := range views {
-		for _, l := range []struct {
-			name string
-			look look
-		}{
-			{"light", desk},
-			{"dark", look{width: 1280, height: 900, dark: true}},
-			{"narrow", look{width: 390, height: 844}},
-			{"narrow-dark", look{width: 360, height: 740, dark: true}},
-		} {
-			t.Run(v.name+" "+l.name, func(t *testing.T) {
-				p := newTab(t, l.look)
-				p.open(w.url + v.hash)
+	for _, l := range []struct {
+		name string
+		look look
+	}{
+		{"light", desk},
+		{"narrow", look{width: 390, height: 844}},
+		{"dark", look{width: 1280, height: 900, dark: true}},
+		{"narrow-dark", look{width: 360, height: 740, dark: true}},
+	} {
+		t.Run(l.name, func(t *testing.T) {
+			p := newTab(t, l.look)
+			p.open(w.url)
+			for _, v := range views {
+				t.Log(v.name)
+				p.goTo(v.hash)
 				p.until("the view is drawn", v.ready)
 				p.settled()
 				p.accessible()
 				p.fits()
-				p.silent()
 				p.shoot(v.name + "-" + l.name)
-			})
-		}
+			}
+			p.silent()
+		})
 	}
 }
 

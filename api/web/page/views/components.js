@@ -191,7 +191,7 @@ const extras = {
 function Rise({rise: r}) {
   const {zone} = useSettings();
   const at = useNow(60_000);
-  if (!r) return html`<span class="unknown">none</span>`;
+  if (!r) return html`<span class="unknown">none higher</span>`;
   return html`<span class="num">to ${r.to}</span> <span class="sub num">${format.near(format.instant(r.at), at, zone)}</span>`;
 }
 
