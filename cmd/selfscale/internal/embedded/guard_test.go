@@ -65,6 +65,9 @@ func (d drifting) Samples(_ context.Context, from, to time.Time, step time.Durat
 	return nil
 }
 
+// unrevised is a step at which the reader does not mend the forecasts of a bad network.
+const unrevised = 30 * time.Minute
+
 // yesterday is a network that repeats the usage of the previous day.
 func yesterday() *network.Weights {
 	w := network.New(schemas.DefaultLevels(), 1, func() float64 { return 0 })
@@ -82,7 +85,7 @@ type installation struct {
 
 func newInstallation(t *testing.T) *installation {
 	i := &installation{T: t, store: artifact.New(membucket.New(nil), artifact.Options{})}
-	m := &schemas.Model{From: changed.AddDate(0, 0, -10), To: changed.AddDate(0, 0, -2), Step: schemas.DefaultStep, Horizon: schemas.DefaultHorizon, Levels: schemas.DefaultLevels(), Verdict: "accepted"}
+	m := &schemas.Model{From: changed.AddDate(0, 0, -10), To: changed.AddDate(0, 0, -2), Step: unrevised, Horizon: schemas.DefaultHorizon, Levels: schemas.DefaultLevels(), Verdict: "accepted"}
 	if _, err := models.Write(t.Context(), i.store, "train-0", "test", models.Trained{Shard: "00000", Model: m, Weights: yesterday()}, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +100,7 @@ func newInstallation(t *testing.T) *installation {
 	options.Windows = 1 // too few examples to learn from: the network stays what it is
 	i.pipelines, err = embedded.New(embedded.Config{
 		Store:     i.store,
-		Collector: embedded.Always(collector.New(drifting{}, collector.Options{Backfill: 10 * 24 * time.Hour})),
+		Collector: embedded.Always(collector.New(drifting{}, collector.Options{Step: unrevised, Backfill: 10 * 24 * time.Hour})),
 		Trainer:   trainer.Config{Options: options},
 		Inference: inference.New(inference.Config{
 			Framework: autoscaler.Only(profile, manifest.New(func(schemas.ComponentID, *autoscalingv2.HorizontalPodAutoscaler) error { return nil })),
