@@ -121,8 +121,8 @@ func TestEveryImageKnowsItsVersion(t *testing.T) {
 			}
 		}
 	}
-	if n != 7 {
-		t.Errorf("%d programs were asked, want 7", n)
+	if n != 8 {
+		t.Errorf("%d programs were asked, want 8", n)
 	}
 }
 
