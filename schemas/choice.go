@@ -67,7 +67,7 @@ func (c *Choice) WithoutLive() *Choice {
 
 // Explain says what the replay shows.
 func (c *Choice) Explain() string {
-	alone := fmt.Sprintf("In the last %d days, the autoscaler alone would have been short of pods for %s", c.Days, minutes(c.Alone.Short))
+	alone := fmt.Sprintf("In the last %d days, the autoscaler alone would have had %s", c.Days, minutes(c.Alone.Short))
 	if c.Floor.Quantile == 0 {
 		return alone + ", and no floor would have been worth its price."
 	}
@@ -89,7 +89,7 @@ func (c *Choice) Advice(autoscaler string) string {
 	if len(settings) == 0 {
 		return ""
 	}
-	advice := fmt.Sprintf("Better value would be %s: %s short of pods, with %s.", strings.Join(settings, " and "), minutes(c.Best.Short), c.pods(&c.Best)) + c.starts(&c.Best)
+	advice := fmt.Sprintf("Better value would be %s: %s, with %s.", strings.Join(settings, " and "), minutes(c.Best.Short), c.pods(&c.Best)) + c.starts(&c.Best)
 	if NeedsFloors(c.Best.StabilizationSeconds) {
 		return advice + " That window is safe only under floors: keep it out of your own manifest."
 	}
@@ -134,9 +134,9 @@ func (c *Choice) Command(id ComponentID, autoscaler string) string {
 
 func minutes(n int) string {
 	if n == 1 {
-		return "1 minute"
+		return "1 bad minute"
 	}
-	return fmt.Sprintf("%d minutes", n)
+	return fmt.Sprintf("%d bad minutes", n)
 }
 
 // pods compares the hours of pods with those under the autoscaler alone.

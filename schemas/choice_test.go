@@ -41,10 +41,10 @@ func TestAdviceIsPlain(t *testing.T) {
 		Days: 7, Alone: schemas.Outcome{Target: .7, Short: 155, Hours: 100},
 		Floor: schemas.Outcome{Quantile: .7, Target: .7, Short: 104, Hours: 107}, Best: schemas.Outcome{Quantile: .7, Target: .8, Short: 118, Hours: 101},
 	}
-	if got, want := c.Explain(), "In the last 7 days, the autoscaler alone would have been short of pods for 155 minutes. With self-scaling's floor, it would have been 104 minutes, with 7 % more pods."; got != want {
+	if got, want := c.Explain(), "In the last 7 days, the autoscaler alone would have had 155 bad minutes. With self-scaling's floor, it would have been 104 bad minutes, with 7 % more pods."; got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}
-	const advice = "Better value would be a target CPU utilization of 80 % instead of 70 %: 118 minutes short of pods, with 1 % more pods."
+	const advice = "Better value would be a target CPU utilization of 80 % instead of 70 %: 118 bad minutes, with 1 % more pods."
 	if got := c.Advice("HorizontalPodAutoscaler/web"); got != advice {
 		t.Errorf("%s\nwant %s", got, advice)
 	}

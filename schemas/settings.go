@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 )
 
 // Settings are the parts of a [Policy] that an operator can set, for a service or for one
@@ -33,7 +34,7 @@ type Settings struct {
 	MemoryUtilization *int32        `json:"memoryUtilization,omitempty" flag:"memory-percent" unit:"percent" minimum:"2" maximum:"1000" doc:"The target memory usage of a pod, in percent of its request. The default is the target of the user's own autoscaler. Without either, memory plays no part."`
 	PeakUtilization   *int32        `json:"peakUtilization,omitempty" flag:"peak-percent" unit:"percent" minimum:"2" maximum:"1000" doc:"The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors keep peaks below it, and a minute above it is a bad minute. The default is 100 for a CPU target from 70 to 90, and otherwise about the target divided by 0.7. It ends at the CPU limit."`
 	Quantile          *int32        `json:"quantile,omitempty" flag:"quantile" unit:"percent" minimum:"2" maximum:"99" doc:"The quantile of the forecast that the floor is computed from, in percent. By default, it is chosen each night by a replay of the last week, and is 80 until then."`
-	Protection        *string       `json:"protection,omitempty" minLength:"1" maxLength:"8" pattern:"^(economy|balanced|strict|[1-9][0-9]{0,3})$" doc:"The price of a minute with too few pods, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."`
+	Protection        *string       `json:"protection,omitempty" minLength:"1" maxLength:"8" pattern:"^(economy|balanced|strict|[1-9][0-9]{0,3})$" doc:"The price of a bad minute, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."`
 	Tuning            *string       `json:"tuning,omitempty" enum:"advise,apply" doc:"Who sets the target CPU utilization of the user's own HorizontalPodAutoscaler. advise: the user does, and self-scaling says which one would be better. apply: self-scaling sets it together with the floor, and gives the user's own back with it. The default is advise."`
 	MaxTarget         *int32        `json:"maxTarget,omitempty" unit:"percent" minimum:"2" maximum:"100" doc:"The highest target CPU utilization that self-scaling advises or sets, in percent. The default is 80. A target above 80, or above 8/7 of the user's own, also needs peakUtilization."`
 	LeadTime          *Duration     `json:"leadTime,omitempty" flag:"lead-time" doc:"The time that a pod needs from its creation to Ready, such as 90s. By default, it is measured on the component's own pods."`
@@ -43,7 +44,7 @@ type Settings struct {
 	CreateHPA         *bool         `json:"createHPA,omitempty" doc:"Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that autoscaler when the mode is no longer Auto. The default is false."`
 	Profile           *string       `json:"profile,omitempty" minLength:"1" maxLength:"63" pattern:"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$" doc:"The name of the set of plugins that decides."`
 	Load              *string       `json:"load,omitempty" unit:"query" minLength:"1" maxLength:"1024" doc:"The Prometheus query for the work that arrives, in items a second. Floors then follow it, and the autoscaler goes on scaling on its queue. It needs loadPerPod, and may read only the metrics that the administrator allows."`
-	LoadPerPod        *string       `json:"loadPerPod,omitempty" unit:"load" minLength:"1" maxLength:"24" pattern:"^[0-9]+([.][0-9]+)?$" doc:"The load that one pod serves, such as 2.5. It is a string, in the unit of load or else of the autoscaler's own metric. For that metric, the default is its target divided by 0.7."`
+	LoadPerPod        *string       `json:"loadPerPod,omitempty" unit:"load" minLength:"1" maxLength:"24" pattern:"^([1-9][0-9]{0,13}([.][0-9]{1,9})?|0[.]0{0,2}[1-9][0-9]{0,9})$" doc:"The load that one pod serves, such as 2.5. It is a string, in the unit of load or else of the autoscaler's own metric. For that metric, the default is its target divided by 0.7."`
 	MaxWait           *Duration     `json:"maxWait,omitempty" doc:"The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."`
 	MetricKind        *string       `json:"metricKind,omitempty" enum:"load,queue" doc:"The meaning of the autoscaler's metrics other than CPU and memory. load: work that arrives, whatever the number of pods. queue: work that waits. By default, it follows from the type of the trigger, the form of its query, or the name of the metric."`
 }
@@ -124,12 +125,11 @@ func (s *Settings) Check(refuse func(name, message string)) {
 			switch values := setting.Tag.Get("enum"); {
 			case value == nil:
 			case setting.Tag.Get("unit") == "load":
-				_, ok = perPod(*value)
-				ok, said = ok && len(*value) <= int(setting.number("maxLength")) && regexp.MustCompile(setting.Tag.Get("pattern")).MatchString(*value), strconv.Quote(*value)
+				ok, said = regexp.MustCompile(setting.Tag.Get("pattern")).MatchString(*value), strconv.Quote(*value)
 			case values != "":
 				ok, said = slices.Contains(strings.Split(values, ","), *value), strconv.Quote(*value)
 			default:
-				n := int32(len(*value))
+				n := int32(utf8.RuneCountInString(*value))
 				ok, said = setting.number("minLength") <= n && n <= setting.number("maxLength"), strconv.Quote(*value)
 			}
 		case Announcements:

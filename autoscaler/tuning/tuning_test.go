@@ -159,7 +159,7 @@ func TestAWeekShowsHowAComponentIsBestScaled(t *testing.T) {
 	}
 
 	said := web.Explain()
-	for _, part := range []string{"In the last 7 days, the autoscaler alone would have been short of pods for", "With self-scaling's floor, it would have been 0 minutes, with"} {
+	for _, part := range []string{"In the last 7 days, the autoscaler alone would have had", "With self-scaling's floor, it would have been 0 bad minutes, with"} {
 		if !strings.Contains(said, part) {
 			t.Errorf("%q lacks %q", said, part)
 		}

@@ -97,7 +97,7 @@ spec:
                 minimum: 2
                 maximum: 99
               protection:
-                description: "The price of a minute with too few pods, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."
+                description: "The price of a bad minute, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."
                 type: string
                 minLength: 1
                 maxLength: 8
@@ -208,7 +208,7 @@ spec:
                 type: string
                 minLength: 1
                 maxLength: 24
-                pattern: ^[0-9]+([.][0-9]+)?$
+                pattern: ^([1-9][0-9]{0,13}([.][0-9]{1,9})?|0[.]0{0,2}[1-9][0-9]{0,9})$
               maxWait:
                 description: "The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."
                 type: string
@@ -281,7 +281,7 @@ spec:
                       minimum: 2
                       maximum: 99
                     protection:
-                      description: "The price of a minute with too few pods, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."
+                      description: "The price of a bad minute, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."
                       type: string
                       minLength: 1
                       maxLength: 8
@@ -392,7 +392,7 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 24
-                      pattern: ^[0-9]+([.][0-9]+)?$
+                      pattern: ^([1-9][0-9]{0,13}([.][0-9]{1,9})?|0[.]0{0,2}[1-9][0-9]{0,9})$
                     maxWait:
                       description: "The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."
                       type: string
