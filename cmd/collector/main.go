@@ -137,15 +137,7 @@ func (s *settings) source(ctx context.Context, env jobs.Env, opts *collector.Opt
 		if err != nil {
 			return nil, err
 		}
-		login, err := prometheus.ReadLogin(s.login)
-		if err != nil {
-			return nil, err
-		}
-		web, err := login.Client(nil)
-		if err != nil {
-			return nil, err
-		}
-		return prometheus.New(s.prometheus, client, prometheus.Options{Scope: scope, HTTP: web, Labels: s.labels, Allowed: s.allowed, Log: env.Log})
+		return prometheus.Open(s.prometheus, s.login, client, prometheus.Options{Scope: scope, Labels: s.labels, Allowed: s.allowed, Log: env.Log})
 	case s.cluster.Cluster:
 		client, err := s.cluster.Connect()
 		if err != nil {

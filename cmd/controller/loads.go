@@ -25,22 +25,10 @@ func (l *loads) open(url string, log *slog.Logger) controller.Loads {
 	if url == "" || len(l.allowed) == 0 {
 		return nil
 	}
-	source, err := l.source(url, log)
+	source, err := prometheus.Open(url, "", nil, prometheus.Options{Labels: l.labels, Allowed: l.allowed, Log: log})
 	if err != nil {
 		log.Error("live floors cannot follow the loads of policies", "error", err)
 		return nil
 	}
 	return source
-}
-
-func (l *loads) source(url string, log *slog.Logger) (*prometheus.Source, error) {
-	login, err := prometheus.ReadLogin("")
-	if err != nil {
-		return nil, err
-	}
-	web, err := login.Client(nil)
-	if err != nil {
-		return nil, err
-	}
-	return prometheus.New(url, nil, prometheus.Options{HTTP: web, Labels: l.labels, Allowed: l.allowed, Log: log})
 }

@@ -135,6 +135,18 @@ func New(url string, client *cluster.Client, opts Options) (*Source, error) {
 	return &Source{api: v1.NewAPI(server), url: redacted(url), opts: opts, timeout: timeout, patient: repeating, findings: Findings{}}, nil
 }
 
+// Open is [New] with the login that [ReadLogin] reads from a file.
+func Open(url, loginFile string, client *cluster.Client, opts Options) (*Source, error) {
+	login, err := ReadLogin(loginFile)
+	if err != nil {
+		return nil, err
+	}
+	if opts.HTTP, err = login.Client(nil); err != nil {
+		return nil, err
+	}
+	return New(url, client, opts)
+}
+
 // redacted returns a URL without its password, for messages.
 func redacted(text string) string {
 	u, err := neturl.Parse(text)

@@ -96,7 +96,7 @@ func TestServersShowBurstsAsAFileDoes(t *testing.T) {
 	demand, pods := bursts(int(time.Since(begin)/time.Minute) + 10)
 	ask := func(t *testing.T, o cli.UsageOptions) []report.Workload {
 		t.Setenv("XDG_CACHE_HOME", t.TempDir())
-		o.Days, o.Kubeconfig = 3, write(t, "no-cluster", "")
+		o.Days, o.Kubeconfig = 3, saved(t, "no-cluster", "")
 		var out bytes.Buffer
 		if err := report.Run(t.Context(), cli.ReportOptions{UsageOptions: o, Protection: "balanced", Output: cli.JSONOutput}, cli.Console{Out: &out, Log: io.Discard}); err != nil {
 			t.Fatal(err)
@@ -112,7 +112,7 @@ func TestServersShowBurstsAsAFileDoes(t *testing.T) {
 		rows = fmt.Appendf(rows, "%d,%.3f,1\n", begin.Unix()+60*int64(m), v)
 	}
 	least, most := int32(2), int32(20)
-	want := ask(t, cli.UsageOptions{History: write(t, "api.csv", string(rows)), Autoscaler: schemas.Settings{MinReplicas: &least, MaxReplicas: &most}})[0].Today
+	want := ask(t, cli.UsageOptions{History: saved(t, "api.csv", string(rows)), Autoscaler: schemas.Settings{MinReplicas: &least, MaxReplicas: &most}})[0].Today
 	prometheustest.Each(t, prometheustest.Blocks(t, func(w *bufio.Writer) {
 		scraped(w, "every-15s", begin, demand, pods, 15, 0)
 		scraped(w, "every-30s", begin, demand, pods, 30, 0)

@@ -10,8 +10,6 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -36,7 +34,7 @@ func TestServersThatPeopleHave(t *testing.T) {
 			UsageOptions: cli.UsageOptions{Prometheus: cli.PrometheusOptions{Server: address}, Kubeconfig: config, Days: 14}, Protection: "balanced", Output: cli.CSVOutput,
 		}
 		if login != "" {
-			o.Prometheus.Login = write(t, "login.yaml", login)
+			o.Prometheus.Login = saved(t, "login.yaml", login)
 		}
 		var out, log bytes.Buffer
 		err := report.Run(t.Context(), o, cli.Console{Out: &out, Log: &log})
@@ -68,7 +66,7 @@ func TestServersThatPeopleHave(t *testing.T) {
 	}))
 	defer tenants.Close()
 	// The password is secret.
-	users := write(t, "web.yaml", "basic_auth_users: {ops: $2a$04$6WTUBF/Vfe23almmQaq9vel4km53GtVj.4kgWwsPoJl12lqI5ZBvG}\n")
+	users := saved(t, "web.yaml", "basic_auth_users: {ops: $2a$04$6WTUBF/Vfe23almmQaq9vel4km53GtVj.4kgWwsPoJl12lqI5ZBvG}\n")
 	for _, tt := range []struct {
 		name, address, login string
 		error                string // "" if the report must be the same
@@ -93,14 +91,6 @@ func TestServersThatPeopleHave(t *testing.T) {
 			t.Log(err)
 		})
 	}
-}
-
-func write(t *testing.T, name, text string) string {
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
 }
 
 func everything(string) bool { return true }
