@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/selection"
 
@@ -31,6 +32,8 @@ type Component struct {
 	Requests schemas.Requests
 	// Limits are the limits of the same pod.
 	Limits schemas.Requests
+	// Extended is what else that pod requests, such as GPUs.
+	Extended map[corev1.ResourceName]float64
 	// LeadTime is measured on the number of pods in Starts. It is 0 if there
 	// are none. See [LeadTime].
 	LeadTime time.Duration
@@ -130,7 +133,7 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 	newest, leads := f.newest(), f.leads()
 	out.LeadTime, out.Starts = LeadTime(leads), len(leads)
 	if newest != nil {
-		out.Requests, out.Limits = newest.Requests, newest.Limits
+		out.Requests, out.Limits, out.Extended = newest.Requests, newest.Limits, newest.extended
 	}
 	if f.err != nil {
 		out.unknown(f.err)
@@ -149,7 +152,7 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 	}
 	out.Target.Scalable, out.TargetUID, out.Replicas = true, l.uid, l.replicas
 	if newest == nil && l.requests != nil {
-		out.Requests, out.Limits = l.requests, l.limits
+		out.Requests, out.Limits, out.Extended = l.requests, l.limits, l.extended
 	}
 	return out
 }

@@ -43,7 +43,8 @@ func (s *Autoscalers) Metric(target Ref) (metric *schemas.Metric, left []string)
 
 // Metrics are the metrics of one autoscaler that can be forecast.
 type Metrics struct {
-	all []schemas.Metric
+	all      []schemas.Metric
+	averages map[string]Average
 	// Largest is the result of [Autoscalers.Metric].
 	Largest *schemas.Metric
 }
@@ -67,6 +68,9 @@ func (m *Metrics) Share(name string) (share float64) {
 	}
 	return share
 }
+
+// Average says how the named metric depends on pods.
+func (m *Metrics) Average(name string) Average { return m.averages[name] }
 
 // largest combines several metrics into one: the largest number of pods that any of them
 // asks for. Its usage is unknown if that of one metric is unknown.

@@ -34,11 +34,6 @@ func placementOf(p *corev1.Pod) placement {
 	for i := range spec.Containers {
 		c := &spec.Containers[i]
 		out.tied = out.tied || slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.HostPort != 0 })
-		for name := range c.Resources.Requests {
-			if name != corev1.ResourceCPU && name != corev1.ResourceMemory && name != corev1.ResourceEphemeralStorage {
-				out.needs = append(out.needs, string(name)) // such as a GPU
-			}
-		}
 	}
 	for _, t := range spec.Tolerations {
 		if t.TolerationSeconds == nil { // the others are for nodes that fail

@@ -61,6 +61,7 @@ type Pod struct {
 	Owner  *metav1.OwnerReference
 
 	placement placement
+	extended  map[corev1.ResourceName]float64
 	podLevel  bool // it sets resources as a whole
 }
 
@@ -69,7 +70,7 @@ type Scaled struct {
 	// Asleep means that the workload is scaled to 0. Requests are then those of its template.
 	Asleep   bool
 	Requests schemas.Requests
-	// Metric is the result of [Autoscalers.Metric].
+	// Metric is the result of [Autoscalers.Metric], for the pods that serve: see [Average].
 	Metric *schemas.Metric
 	// Setup and Floor are the result of [Autoscalers.Setup].
 	Setup *schemas.Setup
@@ -96,7 +97,7 @@ func (c *Client) Pods(ctx context.Context, scope Scope) (pods []*Pod, components
 			}
 			s.Asleep, s.Requests = true, l.requests
 		}
-		s.Metric = largest(f.triggers.of(schemas.KindLoad))
+		s.Metric = largest(f.triggers.servedBy(f.pods, time.Now()))
 		requests := s.Requests
 		if p := f.newest(); p != nil {
 			requests = p.Requests
@@ -156,7 +157,7 @@ func newPod(id schemas.ComponentID, p *corev1.Pod) *Pod {
 	out := &Pod{
 		Component: id, Namespace: p.Namespace, Name: p.Name, Created: p.CreationTimestamp.Time,
 		Running:  p.Status.Phase == corev1.PodRunning,
-		Requests: PodRequests(&p.Spec), Limits: PodLimits(&p.Spec), placement: placementOf(p), podLevel: p.Spec.Resources != nil,
+		Requests: PodRequests(&p.Spec), Limits: PodLimits(&p.Spec), placement: placementOf(p), extended: extended(&p.Spec), podLevel: p.Spec.Resources != nil,
 		Labels: p.Labels, Owner: metav1.GetControllerOfNoCopy(p),
 	}
 	if out.Owner != nil {

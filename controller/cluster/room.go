@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -19,8 +20,8 @@ import (
 // This file finds out whether there is room for more pods of a component. Pods for which
 // there is none serve nobody. If they take the last room, the pods of others have none.
 //
-// Nodes are full if a pod has waited for their CPU or memory for a while. A cluster that can add
-// nodes has done so by then. A namespace is full if a ResourceQuota says so.
+// Nodes are full if a pod has waited for their CPU, memory or GPUs for a while. A cluster that can
+// add nodes has done so by then. A namespace is full if a ResourceQuota says so.
 
 // patience is the time after which a pod that waits for room means that the cluster is full.
 const patience = 10 * time.Minute
@@ -29,7 +30,9 @@ const patience = 10 * time.Minute
 func waits(p *corev1.Pod, now time.Time) bool {
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse && c.Reason == corev1.PodReasonUnschedulable {
-			return now.Sub(c.LastTransitionTime.Time) > patience && (strings.Contains(c.Message, "Insufficient cpu") || strings.Contains(c.Message, "Insufficient memory"))
+			lacks := func(r corev1.ResourceName) bool { return strings.Contains(c.Message, "Insufficient "+string(r)) }
+			return now.Sub(c.LastTransitionTime.Time) > patience &&
+				(lacks(corev1.ResourceCPU) || lacks(corev1.ResourceMemory) || slices.ContainsFunc(slices.Collect(maps.Keys(extended(&p.Spec))), lacks))
 		}
 	}
 	return false
@@ -41,9 +44,12 @@ func (w *workloads) crowd(c *Component, f *found) {
 	newest := cmp.Or(f.newest(), &Pod{})
 	for _, p := range w.waiting {
 		own := slices.ContainsFunc(f.pods, func(x *Pod) bool { return x.Name == p.Name && x.Namespace == p.Namespace })
-		fits := len(c.Requests) > 0 && (own || p.placement.covers(&newest.placement))
+		fits := len(c.Requests)+len(c.Extended) > 0 && (own || p.placement.covers(&newest.placement))
 		for _, r := range schemas.PodResources() {
 			fits = fits && p.Requests[r] <= c.Requests[r]
+		}
+		for name, amount := range p.extended {
+			fits = fits && amount <= c.Extended[name]
 		}
 		if fits {
 			c.Target.Limit(0, fmt.Sprintf("the cluster is full: pod %s/%s, which requests no more, has waited for room for over %.0f minutes", p.Namespace, p.Name, patience.Minutes()))
@@ -99,17 +105,18 @@ type quotaRoom struct {
 // each visits the entries of the quotas that count the component's pods, with what one pod takes.
 func (r *quotaRoom) each(visit func(q *corev1.ResourceQuota, name corev1.ResourceName, perPod float64)) {
 	requests, limits := r.of.Requests, r.of.Limits
+	perPod := map[corev1.ResourceName]float64{
+		corev1.ResourcePods: 1, "count/pods": 1,
+		corev1.ResourceCPU: requests[schemas.CPU], corev1.ResourceRequestsCPU: requests[schemas.CPU], corev1.ResourceLimitsCPU: limits[schemas.CPU],
+		corev1.ResourceMemory: requests[schemas.Memory], corev1.ResourceRequestsMemory: requests[schemas.Memory], corev1.ResourceLimitsMemory: limits[schemas.Memory],
+	}
+	for name, amount := range r.of.Extended {
+		perPod[corev1.DefaultResourceRequestsPrefix+name] = amount
+	}
 	for i := range r.quotas {
-		for _, x := range []struct {
-			name   corev1.ResourceName
-			perPod float64
-		}{
-			{corev1.ResourcePods, 1}, {"count/pods", 1},
-			{corev1.ResourceCPU, requests[schemas.CPU]}, {corev1.ResourceRequestsCPU, requests[schemas.CPU]}, {corev1.ResourceLimitsCPU, limits[schemas.CPU]},
-			{corev1.ResourceMemory, requests[schemas.Memory]}, {corev1.ResourceRequestsMemory, requests[schemas.Memory]}, {corev1.ResourceLimitsMemory, limits[schemas.Memory]},
-		} {
-			if _, ok := r.quotas[i].Status.Hard[x.name]; ok && x.perPod > 0 {
-				visit(&r.quotas[i], x.name, x.perPod)
+		for _, name := range slices.Sorted(maps.Keys(r.quotas[i].Status.Hard)) {
+			if perPod[name] > 0 {
+				visit(&r.quotas[i], name, perPod[name])
 			}
 		}
 	}

@@ -95,3 +95,38 @@ func TestAQuotaLimitsTheRoom(t *testing.T) {
 		})
 	}
 }
+
+func TestGPUsLimitTheRoom(t *testing.T) {
+	const full = "0/3 nodes are available: 3 Insufficient nvidia.com/gpu."
+	const quota = "apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: team}\nstatus: {hard: {requests.nvidia.com/gpu: 20}, used: {requests.nvidia.com/gpu: 12}}\n---\n"
+	for _, tt := range []struct {
+		name, requests, documents string
+		want                      int32 // -1 for unknown
+	}{
+		{"a quota", "{cpu: 1, nvidia.com/gpu: 2}", quota, 3},
+		{"a quota, for pods without a GPU", "{cpu: 1}", quota, -1},
+		{"a pod waits for one", "{cpu: 1, nvidia.com/gpu: 2}", pending("a", "{nvidia.com/gpu: 1}", full, time.Hour), 0},
+		{"a pod waits for more", "{cpu: 1, nvidia.com/gpu: 2}", pending("a", "{nvidia.com/gpu: 8}", full, time.Hour), -1},
+		{"a pod waits, for pods without a GPU", "{cpu: 1}", pending("a", "{nvidia.com/gpu: 1}", full, time.Hour), -1},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			_, client := start(t, deployment("web", shop, 1)+pod("web-a", shop, ofWeb, tt.requests)+tt.documents)
+			components, err := client.Components(t.Context(), cluster.Scope{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			quotas, err := client.Quotas(t.Context(), cluster.Scope{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			quotas.Limit(components[0])
+			got := int32(-1)
+			if left := components[0].Target.CapacityLeft; left != nil {
+				got = *left
+			}
+			if got != tt.want {
+				t.Errorf("there is room for %d more (%s), want %d", got, components[0].Target.CapacityReason, tt.want)
+			}
+		})
+	}
+}

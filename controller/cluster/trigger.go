@@ -18,7 +18,9 @@ import (
 type trigger struct {
 	schemas.Metric
 	meaning
-	of *Autoscaler
+	of       *Autoscaler
+	average  Average
+	replicas int32 // by which the usage was multiplied
 }
 
 // triggers are those of a workload.
@@ -44,7 +46,10 @@ func (s *Autoscalers) triggers(target Ref, stated string) (out triggers) {
 			if target == nil {
 				continue
 			}
-			t := trigger{schemas.Metric{Name: metricName(name), Target: perPod(target.AverageUtilization, target.AverageValue), Usage: h.total(i, name)}, meaningOfNames(names), a}
+			t := trigger{
+				Metric:  schemas.Metric{Name: metricName(name), Target: perPod(target.AverageUtilization, target.AverageValue), Usage: h.total(i, name)},
+				meaning: meaningOfNames(names), of: a, average: averageOf(m), replicas: h.Status.CurrentReplicas,
+			}
 			if m.External != nil && (underKEDA(a.Object) || triggerNumber.MatchString(name)) {
 				t.meaning = meaningOfTrigger(scaled.trigger(name), stated)
 			} else if m.ContainerResource == nil {
@@ -94,7 +99,7 @@ func (a *Autoscaler) ownTriggers(stated string) (out triggers) {
 		if slices.Contains(schemas.PodResources(), schemas.Resource(kind)) {
 			continue
 		}
-		t := trigger{schemas.Metric{Name: metricName(fmt.Sprintf("s%d-%s", i, kind))}, meaningOfTrigger(m, stated), a}
+		t := trigger{Metric: schemas.Metric{Name: metricName(fmt.Sprintf("s%d-%s", i, kind))}, meaning: meaningOfTrigger(m, stated), of: a}
 		_, formula, _ := unstructured.NestedFieldNoCopy(a.Object.Object, "spec", "advanced", "scalingModifiers", "formula")
 		for _, key := range []string{"threshold", "value", "targetValue", "targetMetricValue", "targetQueryValue", "queryValue", "queueLength", "listLength", "lagThreshold", "messageCount"} {
 			if v, err := strconv.ParseFloat(said[key], 64); err == nil && texts(m)["metricType"] != "Value" && !formula {
@@ -118,10 +123,15 @@ func (all triggers) of(kind string) (out []schemas.Metric) {
 
 // metrics returns the loads, or nil.
 func (all triggers) metrics() *Metrics {
-	if loads := all.of(schemas.KindLoad); loads != nil {
-		return &Metrics{loads, largest(loads)}
+	loads := all.of(schemas.KindLoad)
+	if loads == nil {
+		return nil
 	}
-	return nil
+	out := &Metrics{all: loads, averages: map[string]Average{}, Largest: largest(loads)}
+	for _, t := range all {
+		out.averages[t.Name] = t.average
+	}
+	return out
 }
 
 // queue returns the name of the first queue, or "".

@@ -75,6 +75,7 @@ type workload struct {
 	template map[string]string
 	requests schemas.Requests
 	limits   schemas.Requests
+	extended map[corev1.ResourceName]float64
 	replicas int32
 }
 
@@ -164,7 +165,7 @@ func (w *workloads) list(ctx context.Context, namespaces []string) error {
 
 func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.LabelSelector, template *corev1.PodTemplateSpec, replicas *int32) {
 	ref := Ref{m.Namespace, "apps/v1", kind, m.Name}
-	out := &workload{ref: ref, uid: string(m.UID), created: m.CreationTimestamp.Time, template: template.Labels, requests: PodRequests(&template.Spec), limits: PodLimits(&template.Spec), replicas: 1}
+	out := &workload{ref: ref, uid: string(m.UID), created: m.CreationTimestamp.Time, template: template.Labels, requests: PodRequests(&template.Spec), limits: PodLimits(&template.Spec), extended: extended(&template.Spec), replicas: 1}
 	if replicas != nil {
 		out.replicas = *replicas
 	}

@@ -218,13 +218,34 @@ func (c *chunk) askWorkloads(ctx context.Context) error {
 		} else if metric != "" && metric == x.Queue {
 			c.add(&x.backlog, s)
 		} else if share := c.names.Metrics[x.id].Share(metric); share > 0 {
-			for i := range s.Values {
-				s.Values[i].Value *= model.SampleValue(share)
+			average := c.names.Metrics[x.id].Average(metric)
+			for i, v := range s.Values {
+				s.Values[i].Value = model.SampleValue(x.served(average, share*float64(v.Value), c.index(v.Timestamp.Time())))
 			}
 			c.join(&x.custom, s, math.Max)
 		}
 	}
 	return err
+}
+
+// served returns the load behind a metric in a minute. An unknown one is +Inf, as in the query.
+func (x *component) served(a cluster.Average, product float64, i int) float64 {
+	pods, ready, youngest := int32(0), int32(0), int32(math.MaxInt32)
+	for _, p := range x.pods {
+		if i < 0 || i >= len(p.states) || !p.states[i].alive || p.ready == nil {
+			continue
+		}
+		if pods++; p.states[i].readyFor > 0 {
+			ready, youngest = ready+1, min(youngest, p.states[i].readyFor-1)
+		}
+	}
+	if pods == 0 { // nothing is known of them
+		return product
+	}
+	if v := a.Load(product, pods, ready, time.Duration(min(youngest, warmMinutes))*interval); !math.IsNaN(v) {
+		return v
+	}
+	return math.Inf(1)
 }
 
 // maySleep reports whether a component has minutes without pods, and no pod of an unknown owner

@@ -80,7 +80,7 @@ type load struct {
 // that one: 3 and 20 seconds.
 const livePart, chunkPart = 60, 9
 
-// loads runs// loads runs queries for the minutes from one time to another, both included. Namespaces do not wait
+// loads runs queries for the minutes from one time to another, both included. Namespaces do not wait
 // for each other, so that slow queries cost only the time of their own one.
 func (s *Source) loads(ctx context.Context, queries map[schemas.ComponentID]string, from, to time.Time, patience time.Duration) map[schemas.ComponentID]*load {
 	out, byNamespace := map[schemas.ComponentID]*load{}, map[string][]schemas.ComponentID{}

@@ -214,6 +214,42 @@ func TestTheMetricsOfAutoscalersAreRead(t *testing.T) {
 	}
 }
 
+// The autoscaler's mean is that of one pod, and two more wait for a node.
+func TestPodsThatWaitAreNoLoad(t *testing.T) {
+	s := answer(t, func(query string, start, end time.Time) (int, string) {
+		var series []string
+		add := func(labels, value string) {
+			var values []string
+			for at := start; !at.After(end); at = at.Add(time.Minute) {
+				values = append(values, fmt.Sprintf(`[%d,%q]`, at.Unix(), value))
+			}
+			series = append(series, fmt.Sprintf(`{"metric":{"namespace":"ns",%s},"values":[%s]}`, labels, strings.Join(values, ",")))
+		}
+		const owner = `"owner_kind":"Deployment","owner_name":"shop-web"`
+		for pod, ready := range map[string]string{`"pod":"a"`: "1", `"pod":"b"`: "0", `"pod":"c"`: "0"} {
+			switch {
+			case strings.Contains(query, "kube_pod_status_ready"):
+				add(pod, ready)
+			case strings.Contains(query, "kube_pod_status_phase"):
+				add(pod, "1")
+			case strings.Contains(query, "kube_pod_owner"):
+				add(pod+","+owner, "1")
+			}
+		}
+		if strings.Contains(query, "status_target_metric") {
+			add(owner+`,"metric_name":"http_requests"`, "600")
+		}
+		return 200, `{"status":"success","data":{"resultType":"matrix","result":[` + strings.Join(series, ",") + `]}}`
+	}, scaled)
+	got, err := collect(t, s, midnight, midnight.Add(step))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(&schemas.Usage{Mean: 2, Max: 2, Count: 15}, got[0].Custom.Usage); diff != "" {
+		t.Errorf("the load in pods (-want +got):\n%s", diff)
+	}
+}
+
 // What is asked of a server at a time is bounded, however many workloads there are.
 func TestABackfillIsGentle(t *testing.T) {
 	for _, tt := range []struct {

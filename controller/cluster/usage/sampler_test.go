@@ -280,8 +280,8 @@ func TestTheMetricOfAnAutoscalerIsReadWithTheRest(t *testing.T) {
 			for i, m := range tt.minutes {
 				f.clock.SetTime(noon.Add(time.Duration(i) * time.Minute))
 				f.server.Load("k", deployment("web", m.replicas)+requests("web", m.metric, m.each))
-				if m.replicas > 0 { // without metrics of its own: the one does not need the other
-					f.server.Load("k", strings.Replace(pod("a", "web", true), "{name: a,", "{name: a, ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, uid: w, controller: true}],", 1))
+				for _, name := range []string{"a", "b"}[:m.replicas] { // without metrics of its own: the one does not need the other
+					f.server.Load("k", strings.Replace(pod(name, "web", true), "{name: "+name+",", "{name: "+name+", ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, uid: w, controller: true}],", 1))
 				}
 				if _, err := f.Read(t.Context()); err != nil {
 					t.Fatal(err)
