@@ -31,6 +31,8 @@ var (
 	// ownOutput matches the metrics and the addresses of self-scaling, and the numbers of replicas that
 	// kube-state-metrics has.
 	ownOutput = regexp.MustCompile(`\bselfscaling[_.:]|//[a-z0-9-]*self-scaling-(?:api|controller|standalone)\b|\bkube_[a-z_]+_replicas`)
+	// ofEachPod matches the names of series that each pod has. Joined to a load, they only add labels.
+	ofEachPod = regexp.MustCompile(`^((up|kube_pod_\w+)( |$))+$`)
 	// labelValues matches what selects series in the queries of other monitoring systems.
 	labelValues = regexp.MustCompile(`\{[^}]*\}|"[^"]*"|'[^']*'|[a-z]+://[^/ ]*`)
 	word        = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
@@ -52,7 +54,7 @@ func ReadsPods(metric string) bool { return ownOutput.MatchString(metric) }
 // overruled returns the meaning of a metric with a text, if the policy states a kind, which may be "".
 func (m meaning) overruled(text, stated string) meaning {
 	switch {
-	case ReadsPods(text):
+	case ReadsPods(text), ofEachPod.MatchString(text):
 		return meaning{"", "it reads the floor of self-scaling or a number of pods, which is no load"}
 	case stated != "":
 		return meaning{stated, "metricKind is " + stated}

@@ -2,6 +2,7 @@
 package promql
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,7 +23,7 @@ func Shape(query string) (metrics []string, counts, ok bool) {
 	parser.Inspect(expr, func(n parser.Node, above []parser.Node) error {
 		switch n := n.(type) {
 		case *parser.VectorSelector:
-			metrics = append(metrics, nameOf(n))
+			metrics = append(metrics, cmp.Or(nameOf(n), n.String()))
 			counts = counts && slices.ContainsFunc(above, calls("rate", "irate", "increase")) && !slices.ContainsFunc(above, calls("histogram_quantile", "histogram_avg", "histogram_fraction"))
 		case *parser.BinaryExpr:
 			counts = counts && (n.Op != parser.DIV || len(parser.ExtractSelectors(n.RHS)) == 0)
