@@ -15,7 +15,7 @@ func (w *Workload) MeasuredEvery() int {
 			digit = min(digit, v)
 		}
 	}
-	return max(grid(steps, digit), grid(changes(steps), digit))
+	return max(int(w.Step.Minutes()), grid(steps, digit), grid(changes(steps), digit))
 }
 
 func changes(values []float64) []float64 {

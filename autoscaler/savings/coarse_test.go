@@ -3,6 +3,7 @@ package savings
 import (
 	"math"
 	"testing"
+	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/forecast/traces"
@@ -28,5 +29,13 @@ func TestOnlyTrueMinutesHaveLiveFloors(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// A load that seldom changes shows no grid.
+func TestAStatedStepCounts(t *testing.T) {
+	w := &Workload{Live: true, Step: 5 * time.Minute, Workload: replay.Workload{Demand: map[schemas.Resource]replay.Trace{schemas.CPU: {Values: make([]float64, minutesADay)}}}}
+	if got, live := w.MeasuredEvery(), pastOf(w, time.Time{}.Add(day)).Live; got != 5 || live {
+		t.Errorf("measured every %d minutes, live floors: %t; want 5 and none", got, live)
 	}
 }

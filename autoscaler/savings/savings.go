@@ -35,6 +35,8 @@ type Workload struct {
 	// Live means that it may have live floors. A ScaledObject on CPU has none, and keeps its own
 	// stabilization window.
 	Live bool
+	// Step is the time between two measurements, if the source says so.
+	Step time.Duration
 }
 
 // Borrows reports whether self-scaling can set the target and the window, and give them back.

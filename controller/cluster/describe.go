@@ -25,7 +25,7 @@ type Description struct {
 	Resources []schemas.Resource
 	// Container is the one container that all targets are for, or "" if they are for whole pods.
 	Container string
-	// CPUField is the path of the target CPU utilization in the object, or "".
+	// CPUField is the path of the CPU target in the object, or "".
 	CPUField string
 	// Absolute means that the CPU target is an amount, and Vertical that a VerticalPodAutoscaler sets requests.
 	Absolute, Vertical bool
@@ -112,7 +112,9 @@ func (d *Description) read(a *Autoscaler) *unstructured.Unstructured {
 			d.Resources = append(d.Resources, r)
 		}
 		if r == schemas.CPU && !a.UnderKEDA() {
-			d.Absolute = d.Absolute || cmp.Or(texts(m)["metricType"], texts(m, field, "target")["type"], texts(m, "metadata")["type"]) == "AverageValue"
+			if cmp.Or(texts(m)["metricType"], texts(m, field, "target")["type"], texts(m, "metadata")["type"]) == "AverageValue" {
+				d.Absolute, d.CPUField, path = true, "", strings.Replace(path, "averageUtilization", "averageValue", 1)
+			}
 			d.CPUField = cmp.Or(d.CPUField, fmt.Sprintf("/spec/%s/%d/%s", list, i, path))
 		}
 		if unstructured.RemoveNestedField(m, "metadata", "containerName"); !keda {

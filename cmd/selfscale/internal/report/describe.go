@@ -26,7 +26,10 @@ func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 	if w.Capped {
 		uncap(described.Demand[schemas.CPU].Values, usage.Pods, w.CPULimit, described.StartUp)
 	}
-	return &savings.Workload{Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Live: described.Load() != schemas.CPU || !strings.HasPrefix(w.Autoscaler, "ScaledObject/")}, nil
+	return &savings.Workload{
+		Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Step: w.step,
+		Live: described.Load() != schemas.CPU || !strings.HasPrefix(w.Autoscaler, "ScaledObject/"),
+	}, nil
 }
 
 // replayed returns a workload that has passed its check, for a replay.

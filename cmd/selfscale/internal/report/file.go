@@ -49,7 +49,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 	}
 	all := map[schemas.ComponentID]*workload{}
 	for _, x := range components {
-		w := &workload{ID: x.Component, Name: x.Component.String(), Requests: x.Requests, Stated: o.Load, footprint: wholePods(x)}
+		w := &workload{ID: x.Component, Name: x.Component.String(), Requests: x.Requests, Stated: o.Load, footprint: wholePods(x), step: file.Step}
 		if a := autoscalers[w.ID]; a != nil {
 			w.Namespace, w.Name, w.ref = a.Workload.Namespace, a.Workload.Name, a.Workload
 			w.scaledBy(a.Description)

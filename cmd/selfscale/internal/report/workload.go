@@ -53,6 +53,8 @@ type workload struct {
 	// used, as in a file, and not yet their demand.
 	CPULimit float64
 	Capped   bool
+	// step is the time between two rows of its file, or 0.
+	step time.Duration
 	// capacity is the capacity of a pod that the user states, in percent of its request, or nil.
 	capacity *int32
 	// Triggers are its other metrics, or nil. Stated is what the user says about their load.

@@ -148,9 +148,12 @@ func (w *Workload) patches(folder string) map[string]string {
 	return out
 }
 
-// targetPatch returns the JSON patch for a target CPU utilization in percent.
+// targetPatch returns the JSON patch for a target CPU utilization in percent. A target in cores stays one.
 func (w *Workload) targetPatch(n int) string {
 	value, usual := fmt.Sprint(n), "/spec/metrics/0/resource/target/averageUtilization"
+	if w.of.scaler != nil && w.of.scaler.Absolute {
+		value, usual = amountOf(schemas.CPU, float64(n)/100*w.of.Requests[schemas.CPU]), "/spec/metrics/0/resource/target/averageValue"
+	}
 	if strings.HasPrefix(w.Autoscaler, "ScaledObject/") {
 		value, usual = fmt.Sprintf("%q", value), "/spec/triggers/0/metadata/value"
 	}

@@ -7,8 +7,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -50,6 +52,31 @@ func TestAPatchOfAScaledObjectHasItsOwnFields(t *testing.T) {
 	}
 	if text := got["patches/shop/web-target.yaml"]; !strings.Contains(text, `path: /spec/triggers/0/metadata/value, value: "80"`) || !strings.Contains(text, "change the 0") {
 		t.Errorf("the patch of the target is\n%s", text)
+	}
+}
+
+func TestATargetInCoresStaysInCores(t *testing.T) {
+	for manifest, want := range map[string]string{
+		`{apiVersion: keda.sh/v1alpha1, kind: ScaledObject, metadata: {name: web}, spec: {scaleTargetRef: {name: web},
+			triggers: [{type: cpu, metricType: AverageValue, metadata: {value: 350m}}]}}`: `path: /spec/triggers/0/metadata/value, value: "400m"}`,
+		`{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9,
+			metrics: [{type: Resource, resource: {name: cpu, target: {type: AverageValue, averageValue: 350m}}}]}}`: `path: /spec/metrics/0/resource/target/averageValue, value: 400m}`,
+	} {
+		var o unstructured.Unstructured
+		if err := yaml.Unmarshal([]byte(strings.ReplaceAll(manifest, "\t", " ")), &o); err != nil {
+			t.Fatal(err)
+		}
+		scalers, of := cluster.NewAutoscalers(), &workload{Requests: schemas.Requests{schemas.CPU: .5}}
+		if o.GetKind() == "ScaledObject" {
+			scalers.Add(cluster.ScaledObjectResource, &o)
+		} else {
+			scalers.Add(cluster.HPAResource, &o)
+		}
+		of.scaledBy(scalers.Describe(scalers.Targets()[0], of.Requests))
+		w := &Workload{Name: "web", Autoscaler: of.Autoscaler, of: of, Advice: Advice{CPUPercent: 80}}
+		if text := w.patches(".")["patches/web-target.yaml"]; !strings.Contains(text, want) {
+			t.Errorf("the patch is\n%s\nwant %s", text, want)
+		}
 	}
 }
 
