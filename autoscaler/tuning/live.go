@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/internal/timetable"
 	"github.com/self-scaling/self-scaling/autoscaler/live"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
@@ -56,9 +57,9 @@ func Prepare(k *framework.Candidate, c *schemas.Choice) {
 // reachable reports whether the advised target still fits a candidate, whose own target and
 // request may have changed since the choice.
 func reachable(k *framework.Candidate, c *schemas.Choice) bool {
-	p := &k.Policy
+	p, config := &k.Policy, hpa.DefaultConfig()
 	return p.CPUUtilization < c.Best.Target && c.Best.Target <= highestTarget(p.CPUUtilization, p.MaxTarget, p.StatesCapacity()) &&
-		c.Best.Target < p.Capacity(schemas.CPU).Share && c.Best.Target*k.Requests[schemas.CPU] < c.Reached.Cores
+		c.Best.Target < p.Capacity(schemas.CPU).Share && c.Best.Target*(1+config.UpTolerance(nil))*k.Requests[schemas.CPU] < c.Reached.Cores
 }
 
 // careful is the factor on the price for live floors that are somewhat higher.

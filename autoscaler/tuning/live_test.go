@@ -96,7 +96,8 @@ func TestWithoutLiveFloorsTheFallbackApplies(t *testing.T) {
 		"a plateau":          func(k *framework.Candidate) { k.Plateau = &schemas.Level{Cores: .4} },
 		"a lower own target": func(k *framework.Candidate) { k.Policy.CPUUtilization = .35 },
 		"a larger request":   func(k *framework.Candidate) { k.Requests[schemas.CPU] = 2 },
-		"a smaller capacity": func(k *framework.Candidate) { k.Policy.PeakUtilization = .75 },
+		"a request that leaves no room for the tolerance": func(k *framework.Candidate) { k.Requests[schemas.CPU] = .6 },
+		"a smaller capacity":                              func(k *framework.Candidate) { k.Policy.PeakUtilization = .75 },
 	} {
 		if k := prepared(change); k.Live == nil || k.Policy.Quantile != .9 || k.Policy.TunedTarget != 0 || k.Policy.TunedWindow != 0 {
 			t.Errorf("with %s since the choice: %+v, want floors with the user's own settings", name, k.Policy)
