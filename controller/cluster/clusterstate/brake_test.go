@@ -13,6 +13,8 @@ import (
 	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
+	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
 // restart replaces the controller by one of an installation.
@@ -79,7 +81,18 @@ func TestAPauseOutranksEveryMode(t *testing.T) {
 
 func TestOnlyTheLastControllerGivesTuningBack(t *testing.T) {
 	f := start(t, strings.NewReplacer("annotations: {", `annotations: {self-scaling.github.io/stabilization-window: "60", self-scaling.github.io/user-stabilization-window: "300", `,
-		"maxReplicas: 8", "maxReplicas: 8, behavior: {scaleDown: {stabilizationWindowSeconds: 60}}").Replace(workload("shop", "web", floorUntil("web", noon.Add(time.Hour)))))
+		"maxReplicas: 8", "maxReplicas: 8, behavior: {scaleDown: {stabilizationWindowSeconds: 60}}").Replace(workload("shop", "web", floorUntil("web", noon.Add(time.Hour))))+policy("shop", "mode: Auto"))
+	client := f.restart()
+	shop := func() *v1alpha1.ScalingPolicy {
+		policies, _, err := client.Policies(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return policies[cluster.ServiceKey{Namespace: "default", Service: "shop"}]
+	}
+	if _, err := client.UpdateStatus(t.Context(), shop(), v1alpha1.ScalingPolicyStatus{Mode: schemas.Auto, MovesFloors: true}); err != nil {
+		t.Fatal(err)
+	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, want := range []int32{60, 300} {
@@ -87,6 +100,9 @@ func TestOnlyTheLastControllerGivesTuningBack(t *testing.T) {
 		a := cluster.Autoscaler{Resource: cluster.HPAResource, Object: f.server.Get("horizontalpodautoscalers", "default", "web")}
 		if got, _ := a.LiveWindow(); got != want || f.minReplicas("web") != 5 {
 			t.Errorf("the window is %d and the floor %d, want %d and 5", got, f.minReplicas("web"), want)
+		}
+		if s := shop().Status; s.MovesFloors != (want == 60) || s.Mode != schemas.Auto {
+			t.Errorf("with a window of %d, the status is %+v; want a run to count on a controller only while there is one", want, s)
 		}
 	}
 }
