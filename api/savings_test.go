@@ -35,6 +35,12 @@ func saving(t *testing.T, change ...func(*api.Config)) *apitest.World {
 		if age == 0 {
 			table.Until, write = apitest.Now, daily.WriteToday
 		}
+		if age%10 == 2 { // a shard of the review has failed at first
+			if err := write(t.Context(), w.Store, "1.0.0", daily.Table{Day: table.Day, Components: append(table.Components[:2:2], daily.Component{ID: web, Unfinished: true})}); err != nil {
+				t.Fatal(err)
+			}
+			w.Refresh(t)
+		}
 		if err := write(t.Context(), w.Store, "1.0.0", table); err != nil {
 			t.Fatal(err)
 		}

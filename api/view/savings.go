@@ -47,7 +47,7 @@ type savedDay struct {
 	rows []savedRow
 }
 
-// savedDays has the days that are over, by the numbers of their heads. A damaged one has no rows.
+// savedDays has the days that are over, by the numbers of their heads. A damaged or replaced one has no rows.
 type savedDays struct {
 	days    map[uint64]savedDay
 	loading bool
@@ -55,9 +55,9 @@ type savedDays struct {
 
 // loadSaved reads the tables that are not known yet, the newest first.
 func (v *View) loadSaved(ctx context.Context, c *content) error {
-	newest, read := c.realised.Number(), 0
+	newest, read, last := c.realised.Number(), 0, time.Time{}
 	next := savedDays{days: map[uint64]savedDay{}}
-	for n := newest; n > 0 && n+SavingsDays > newest; n-- {
+	for n, days := newest, 0; n > 0 && days < SavingsDays; n-- {
 		d, ok := c.saved.days[n]
 		if !ok {
 			if next.loading = read >= savedAtOnce; next.loading {
@@ -69,7 +69,12 @@ func (v *View) loadSaved(ctx context.Context, c *content) error {
 			}
 			d, read = v.savedOf(v.balanceOf(table)), read+len(table.Components)
 		}
-		next.days[n] = d
+		if d.day.IsZero() || !d.day.Equal(last) {
+			days++
+		} else { // a review that was run again has a newer head for this day
+			d.rows = nil
+		}
+		next.days[n], last = d, cmp.Or(d.day, last)
 	}
 	c.saved = next
 	return nil
