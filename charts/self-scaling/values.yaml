@@ -221,7 +221,7 @@ retention:
   cron: ["30 2 * * *"]
   # -- How long forecasts are kept, at least 48h. 0s keeps them for good, as with the next two.
   forecasts: 48h
-  # -- How long decisions are kept, at least as long as forecasts.
+  # -- How long decisions are kept. They stay at least as long as forecasts.
   decisions: 336h
   # -- How long the daily balances are kept, at least 192h.
   balances: 8784h

@@ -141,6 +141,9 @@ func (r *Retention) expiry() artifact.Expiry {
 			*age = time.Duration(*given)
 		}
 	}
+	if e.Decisions != 0 && (e.Forecasts == 0 || e.Forecasts > e.Decisions) { // their heads lead to the forecasts
+		e.Decisions = e.Forecasts
+	}
 	e.OldStore = r.OldStore
 	return e
 }

@@ -14,8 +14,8 @@ func TestHowLongResultsAreKept(t *testing.T) {
 		`{enabled: false}`:                "{0s 0s 0s false}",
 		`{decisions: 0s, oldStore: true}`: "{48h0m0s 0s 8784h0m0s true}",
 		`{forecasts: 24h}`:                "retention: forecasts must be kept for at least 48h0m0s, or 0s for good, but are kept for 24h0m0s",
-		`{forecasts: 800h}`:               "decisions must be kept for at least 800h0m0s",
-		`{forecasts: 0s}`:                 "decisions must be kept for good (0s) if forecasts are",
+		`{forecasts: 800h}`:               "{800h0m0s 800h0m0s 8784h0m0s false}",
+		`{forecasts: 0s}`:                 "{0s 0s 8784h0m0s false}",
 		`{balances: -1h}`:                 "balances must be kept for at least 192h0m0s",
 	} {
 		i, err := installation.Parse([]byte("{name: a, engine: argo, retention: " + retention + "}"))
