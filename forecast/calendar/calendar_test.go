@@ -133,6 +133,8 @@ func TestWhatIsMarked(t *testing.T) {
 			vevent("SUMMARY:Carnaval", "DTSTART;VALUE=DATE:20260107", `DESCRIPTION:Celebración\nVe a Google Calendar > Festivos`),
 			vevent("SUMMARY:Epiphany", "DTSTART;VALUE=DATE:20260106", "DESCRIPTION:Public holiday")},
 			[]string{"01-06 00:00 to 01-07 00:00 Epiphany (holiday)"}},
+		{"a link is no observance", "", []string{vevent("SUMMARY:Sale", "DTSTART;VALUE=DATE:20260502", `DESCRIPTION:Sale\nPlan <https://docs.google.com/x>`)},
+			[]string{"05-02 00:00 to 05-03 00:00 Sale"}},
 		{"broken events cost no other", "", []string{vevent("no property"), "BEGIN:VEVENT", vevent("SUMMARY:Fair", "DTSTART;VALUE=DATE:20260502"), vevent("DTSTART:soon")},
 			[]string{"05-02 00:00 to 05-03 00:00 Fair"}},
 		{"nothing is marked", "", nil, nil},

@@ -117,8 +117,9 @@ func listed(e *ics.ComponentBase, name string) (out []ics.IANAProperty) {
 }
 
 // observance matches the description or the category of a working day in a calendar of holidays.
-// In any language, Google's second line tells the way to the setting that hides such days.
-var observance = regexp.MustCompile(`(?i)^\s*(observances?|gedenktage?)\s*($|[\n,]|in )|^.*\n.*(google.*>|>.*google)`)
+// In any language, Google's second line tells the way to the setting that hides such days. A link
+// or a tag is no such way.
+var observance = regexp.MustCompile(`(?i)^\s*(observances?|gedenktage?)\s*($|[\n,]|in )|^.*\n[^<\n]*(google[^<\n]*>|>[^<\n]*google)`)
 
 // isObservance reports whether people work on the day of a holiday.
 func isObservance(e *ics.ComponentBase) bool {
@@ -128,9 +129,8 @@ func isObservance(e *ics.ComponentBase) bool {
 		slices.ContainsFunc(listed(e, "CATEGORIES"), func(p ics.IANAProperty) bool { return observance.MatchString(p.Value) })
 }
 
-// newEvent reads one event, and returns nil if it is cancelled or an observance.
-// Instead is the occurrence
-// of a recurring event that it replaces.
+// newEvent reads one event, and returns nil if it is cancelled or an observance. Instead is the
+// occurrence of a recurring event that it replaces.
 func newEvent(e *ics.ComponentBase, sort category, zone *zones) (read *event, instead *moment, err error) {
 	start := e.GetProperty(ics.ComponentPropertyDtStart)
 	if start == nil {

@@ -60,6 +60,9 @@ var podCases = []struct{ name, data, want, says string }{
 	{"processors", answerOf(`"pod":"POD1","container":"a","cpu":"cpu00"`, `"pod":"POD1","container":"a","cpu":"cpu01"`, `"pod":"POD1","cpu":"cpu00"`), "api/api 2", ""},
 	{"another metric", answerOf(`"pod":"POD1"`, `"pod":"POD2","__name__":"kube_pod_info"`), "api/api 1", "kube_pod_info (no usage)"},
 	{"clusters in labels", answerOf(`"pod":"POD1","k8s_cluster_name":"a"`, `"pod":"POD2","k8s_cluster_name":"b"`), "", "--file-label k8s_cluster_name=a"},
+	{"a cluster without a label", answerOf(`"pod":"POD1"`, `"pod":"POD2","cluster":"b"`), "api/api 2", "--file-label cluster=b, or cluster=- for"},
+	{"a cluster with an empty cell", rounds("time,cluster,pod,cpu", "@0,,POD1,1\n@0,b,POD2,2"), "api/api 3", "Pods without cluster are added"},
+	{"tenants with numbers", answerOf(`"pod":"POD1","tenant":"1"`, `"pod":"POD2","tenant":"2"`), "", "--file-label tenant=1"},
 	{"clusters in a column", rounds("time,env,component,cpu", "@0,test,api,1\n@5,live,api,2"), "", "must have the usage of one cluster"},
 	{"clusters with other workloads", rounds("time,cluster,component,cpu", "@0,a,api,1\n@0,b,db,2"), "api/api 1, db/db 2", ""},
 	{"what may be clusters", rounds("time,node,fleet,pod,cpu", "@0,n1,red,POD1,1\n@0,n2,blue,POD2,2"), "api/api 3", "If these are clusters, name yours with --file-label fleet=red"},
@@ -99,12 +102,14 @@ func TestPodsBecomeWorkloads(t *testing.T) {
 }
 
 func TestLabelsSelectACluster(t *testing.T) {
-	data := []byte(rounds("time,cluster,pod,cpu", "@0,a,POD1,1\n@0,b,POD1,2"))
-	f, err := history.Parse(t.Context(), "f.csv", data, history.Options{Labels: map[string]string{"cluster": "b"}})
-	if err != nil || cores(f) != "api/api 2" {
-		t.Errorf("%v, %v; want 2 cores", f, err)
+	data := []byte(rounds("time,cluster,pod,cpu", "@0,a,POD1,1\n@0,b,POD1,2\n@0,,POD1,4"))
+	for cluster, want := range map[string]string{"b": "api/api 2", "-": "api/api 4"} {
+		f, err := history.Parse(t.Context(), "f.csv", data, history.Options{Labels: map[string]string{"cluster": cluster}})
+		if err != nil || cores(f) != want {
+			t.Errorf("%s: %v, %v; want %s", cluster, f, err, want)
+		}
 	}
-	_, err = history.Parse(t.Context(), "f.csv", data, history.Options{Labels: map[string]string{"cluster": "c"}})
+	_, err := history.Parse(t.Context(), "f.csv", data, history.Options{Labels: map[string]string{"cluster": "c"}})
 	if diff := cmp.Diff("f.csv: must have rows with cluster=c, but has none", fmt.Sprint(err)); diff != "" {
 		t.Error(diff)
 	}

@@ -18,7 +18,7 @@ type tag struct {
 // The names of tags that tell clusters apart, and of those that differ within one. They match
 // the words of [spelled].
 var (
-	ofClusters = regexp.MustCompile(`cluster( ?(name|id|uid|arn))?$|\b(region|env|environment|site|dc|datacenter|context|account|project)( name| id)?$`)
+	ofClusters = regexp.MustCompile(`cluster( ?(name|id|uid|arn))?$|\b(region|env|environment|site|dc|datacenter|context|account|project|tenant)( name| id)?$`)
 	ofOne      = regexp.MustCompile(`^(id|name|job|cpu|endpoint|metrics path|index level 0|)$|` +
 		`\b(node|nodename|nodepool|nodegroup|instance|host|hostname|ip|uid|image|zone|az|replica|replicaset|hash|revision|version|status|phase|ready|age|restarts|pod|container|io|com|sh)\b`)
 )
@@ -30,13 +30,20 @@ func (f *file) isTag(name string, pods bool) bool {
 	return !f.any && (f.labels[name] != "" || namesCluster(name) || pods && !ofOne.MatchString(strings.Join(spelled(name), " ")))
 }
 
+// absent is the value of a label that selects the rows without it.
+const absent = "-"
+
 // selected reports whether a row has the labels of the options.
 func (f *file) selected(r *row) bool {
 	for name, value := range f.labels {
 		if own := r.of(slices.Index(columnNames[:], name)); own != nil && string(*own) == value {
 			continue
 		}
-		if !slices.ContainsFunc(r.tags, func(t tag) bool { return t.name == name && string(t.value) == value }) {
+		has := absent
+		if i := slices.IndexFunc(r.tags, func(t tag) bool { return t.name == name && len(t.value) > 0 }); i >= 0 {
+			has = string(r.tags[i].value)
+		}
+		if has != value {
 			return false
 		}
 	}
@@ -65,6 +72,11 @@ type sieve struct {
 	stays   map[string][]stay // by component and tag
 	settled map[string]bool   // tags that need no further look
 	key     []byte
+	// ofCluster says which tags name clusters. Named is the first of them that a pod has, and unnamed
+	// means that another pod has none.
+	ofCluster map[string]bool
+	named     string
+	unnamed   bool
 }
 
 // The numbers of a tag's values, and of tags of all components, that are compared.
@@ -75,7 +87,7 @@ const (
 
 // sifted returns a function that calls yield for the selected rows, unless clusters are mixed.
 func (f *file) sifted(yield func(*row) error) func(*row) error {
-	s := &sieve{file: f, stays: map[string][]stay{}, settled: map[string]bool{}}
+	s := &sieve{file: f, stays: map[string][]stay{}, settled: map[string]bool{}, ofCluster: map[string]bool{}}
 	return func(r *row) error {
 		if len(f.labels) > 0 && !f.selected(r) {
 			if f.account.refusal == nil {
@@ -91,7 +103,32 @@ func (f *file) sifted(yield func(*row) error) func(*row) error {
 				return err
 			}
 		}
+		s.lookForUnnamed(r)
 		return yield(r)
+	}
+}
+
+// lookForUnnamed warns if some pods name their cluster and others do not. A federation labels only
+// the series of other servers.
+func (s *sieve) lookForUnnamed(r *row) {
+	if len(r.pod) == 0 || s.named != "" && s.unnamed {
+		return
+	}
+	i := slices.IndexFunc(r.tags, func(t tag) bool {
+		names, known := s.ofCluster[t.name]
+		if !known {
+			if names = namesCluster(t.name); len(s.ofCluster) < maxTags {
+				s.ofCluster[t.name] = names
+			}
+		}
+		return names && len(t.value) > 0
+	})
+	if s.unnamed = s.unnamed || i < 0; i >= 0 && s.named == "" {
+		s.named = r.tags[i].name + "=" + string(r.tags[i].value)
+	}
+	if s.named != "" && s.unnamed {
+		name, _, _ := strings.Cut(s.named, "=")
+		s.account.warn("Pods without %s are added to those with one. If these are clusters, name yours with --file-label %s, or %s for the pods without.", shown(name), shown(s.named), shown(name+"="+absent))
 	}
 }
 
