@@ -15,7 +15,8 @@ import (
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
-// A pause outranks every mode. It is in no spec, so a tool that applies manifests does not undo it.
+// A pause outranks every mode. It is in no spec, so a tool that applies manifests does not undo it. Only
+// Flux does, if its field manager is that of kubectl.
 const (
 	// AnnotationPaused pauses the service of a ScalingPolicy, or one autoscaler. Any value but "false"
 	// counts.
