@@ -85,7 +85,6 @@ func TestRise(t *testing.T) {
 	if took > limit {
 		t.Errorf("the first floor came %s after helm install, want at most %s", took.Round(time.Second), limit)
 	}
-	r.ended(t, full, "Succeeded")
 	ready := map[string]int{}
 	eventually(t, "pods are Ready for the rise", time.Until(rise), func() error {
 		for _, name := range names {
@@ -123,4 +122,6 @@ func TestRise(t *testing.T) {
 			t.Errorf("in the rise %s has %d Ready pods, want at least %d", name, n, needed)
 		}
 	}
+	// The floors need not wait for it, and it waits for the controller's own first training.
+	r.ended(t, full, "Succeeded")
 }
