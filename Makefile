@@ -155,7 +155,7 @@ e2e-latency: ## by hand: real requests in three rises, beside twins under the HP
 	ARGO='$(ARGO)' $(E2E) -run '^TestLatency'
 
 e2e-queues: ## by hand: the recipes for a queue and a model server, beside twins under KEDA alone, for 12 minutes
-	@.ci/need redis-server && $(MAKE) cluster && $(GO) run ./test/cluster keda
+	@.ci/need redis-server && $(MAKE) cluster && $(GO) run ./test/cluster keda && $(GO) run ./test/cluster model
 	ARGO='$(ARGO)' $(E2E) -run '^TestQueues'
 
 e2e-manual: ## by hand: the helm, kubectl, argo and curl lines of the manual, in each way to install

@@ -59,14 +59,7 @@ func (c *cluster) installAddons(ctx context.Context) error {
 // installKEDA adds KEDA as its own manifests install it. Only some tests need it, and
 // it takes long to build.
 func (c *cluster) installKEDA(ctx context.Context) error {
-	if err := c.box.build(ctx, kedaPrograms); err != nil {
-		return err
-	}
-	var parts []part
-	for _, t := range kedaPrograms {
-		parts = append(parts, part{t.name, c.box.path(t), "USER 65532:65532\nENTRYPOINT [\"/bin/" + t.name + "\"]"})
-	}
-	if err := c.importParts(ctx, parts); err != nil {
+	if err := c.toolImages(ctx, kedaPrograms...); err != nil {
 		return err
 	}
 	sources, err := c.box.moduleDir(ctx, kedaModule, kedaVersion)
@@ -82,6 +75,18 @@ func (c *cluster) installKEDA(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// toolImages builds tools, and gives the cluster an image of each.
+func (c *cluster) toolImages(ctx context.Context, all ...tool) error {
+	if err := c.box.build(ctx, all); err != nil {
+		return err
+	}
+	var parts []part
+	for _, t := range all {
+		parts = append(parts, part{t.name, c.box.path(t), "USER 65532:65532\nENTRYPOINT [\"/bin/" + t.name + "\"]"})
+	}
+	return c.importParts(ctx, parts)
 }
 
 func (c *cluster) install(ctx context.Context, a addon) error {

@@ -21,9 +21,9 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The recipes of docs/loads.md, beside twins under KEDA alone: a worker on a list of Redis, and a
-// stand-in for a model server with the metrics of vLLM. Pods need a minute to start, and serve 2 items a
-// second. One item has arrived each second for two days. Then 6 do, for which 7 times the usual is announced.
+// The recipes of docs/loads.md, beside twins under KEDA alone: a worker on a list of Redis, and
+// llm-d's simulator of vLLM. Pods need a minute to start, and serve 2 items a second.
+// One item has arrived each second for two days. Then 6 do, for which 7 times the usual is announced.
 func TestQueues(t *testing.T) {
 	const quiet, busy, lasts = 1, 6, 3 * time.Minute
 	r := newReleaseWithKEDA(t)
@@ -35,12 +35,13 @@ func TestQueues(t *testing.T) {
 	var all []workload
 	for _, name := range []string{"mail", "mail-twin", "llama", "llama-twin"} {
 		kind, twin := strings.CutSuffix(name, "-twin")
-		w := workload{name: name, cpu: "10m", load: "-base=0 -peak=0 -start=1m -queue=" + name, policy: `mode: "Off"`}
+		w := workload{name: name, cpu: "10m", load: "-base=0 -peak=0 -start=1m -queue=" + name + " -redis=" + redis, policy: `mode: "Off"`}
 		if !twin {
 			w.policy = fmt.Sprintf(`load: %q, loadPerPod: %q`, recipes[kind].Load, recipes[kind].LoadPerPod)
 		}
-		if kind == "mail" {
-			w.load += " -redis=" + redis
+		if kind == "llama" { // the five tokens of an answer take half a second
+			w.image, w.ready = "llm-d-inference-sim", "/health/ready"
+			w.load = "--model=" + name + " --port=8080 --force-dummy-tokenizer --startup-duration=1m --max-num-seqs=1 --time-to-first-token=20ms --inter-token-latency=120ms"
 		}
 		all = append(all, w)
 	}

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"net"
@@ -87,8 +88,11 @@ func (s *sender) send() {
 		s.busy.Go(func() {
 			client := http.Client{Timeout: 5 * time.Minute, Transport: &http.Transport{DisableKeepAlives: true}}
 			took := client.Timeout // for a failure, too
-			if answer, err := client.Post("http://"+pod+"/v1/completions", "", nil); err == nil {
-				took = time.Since(began)
+			question := fmt.Sprintf(`{"model": %q, "prompt": "hello", "max_tokens": 5, "ignore_eos": true, "stream": true}`, name)
+			if answer, err := client.Post("http://"+pod+"/v1/completions", "application/json", strings.NewReader(question)); err == nil {
+				if line, _ := bufio.NewReader(answer.Body).ReadString('\n'); answer.StatusCode == http.StatusOK && strings.HasPrefix(line, "data:") {
+					took = time.Since(began)
+				}
 				io.Copy(io.Discard, answer.Body)
 				answer.Body.Close()
 			}

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -14,6 +15,8 @@ import (
 type workload struct {
 	name     string
 	kind     string // "": Deployment
+	image    string // "": load
+	ready    string // path of its readiness probe, "": /ready
 	load     string // flags of the program
 	policy   string // settings of the component in YAML flow style, "": none
 	cpu      string // request of a pod, "": none
@@ -52,7 +55,7 @@ func (w workload) manifest() string {
 	if w.cpuLimit != "" {
 		limits = ", limits: {cpu: " + w.cpuLimit + "}"
 	}
-	text := strings.NewReplacer("LIMITS", limits, "NAME", w.name, "KIND", kind, "EXTRA", extra, "IMAGE", image("load"),
+	text := strings.NewReplacer("LIMITS", limits, "NAME", w.name, "KIND", kind, "EXTRA", extra, "IMAGE", image(cmp.Or(w.image, "load")), "READY", cmp.Or(w.ready, "/ready"),
 		"LOAD", strings.Join(strings.Fields(w.load), ", "), "REQUESTS", strings.Join(requests, ", ")).Replace(`apiVersion: v1
 kind: Service
 metadata: {name: NAME}
@@ -75,7 +78,7 @@ spec:
       - name: load
         image: IMAGE
         args: [LOAD]
-        readinessProbe: {httpGet: {path: /ready, port: 8080}, periodSeconds: 2}
+        readinessProbe: {httpGet: {path: READY, port: 8080}, periodSeconds: 2}
         resources: {requests: {REQUESTS}LIMITS}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
 `)

@@ -43,7 +43,7 @@ func main() {
 	work := flag.Duration("work", 0, "how much of the processor a request of /work takes")
 	heap := flag.Uint("heap", 0, "`MiB` that the pod holds whatever its load")
 	redis := flag.String("redis", "", "`address` of a Redis with the list -queue")
-	queue := flag.String("queue", "", "`name` of the list that it works on or, without -redis, of the model that it serves")
+	queue := flag.String("queue", "", "`name` of the list that it works on")
 	each := flag.Duration("each", 500*time.Millisecond, "how long one item of that queue takes")
 	flag.Parse()
 	begin, err := timeOfDay(*at)
@@ -60,8 +60,6 @@ func main() {
 	})
 	if *redis != "" {
 		time.AfterFunc(*start, func() { consume(*redis, *queue, *each) })
-	} else if *queue != "" {
-		serveModel(*queue, *each)
 	}
 	held = bytes.Repeat([]byte{1}, int(*heap)<<20)
 	var worker sync.Mutex
