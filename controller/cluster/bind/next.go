@@ -26,6 +26,7 @@ const (
 	withdraw             // give back everything, but keep a truce
 	release              // give back everything
 	remove               // the same, and delete an autoscaler that self-scaling created
+	forget               // remove a copy of a record, and change no value
 )
 
 // wish is what a writer wants of one autoscaler.
@@ -58,6 +59,12 @@ func next(r record, w wish, now time.Time) (record, outcome) {
 		return r, outcome{untouched: w.verb == expire}
 	case w.installation != "" && r.installation != "" && w.installation != r.installation && (w.verb != decide || !expired):
 		return r, outcome{untouched: true, foreign: true}
+	case w.verb == forget:
+		for i := range r.fields {
+			r.fields[i].Own = r.fields[i].Live
+		}
+		r.contested = ""
+		return r.givenBack(), outcome{}
 	case w.verb == remove && r.owned:
 		return r, outcome{deleted: true, why: w.why}
 	case r.contested != "":

@@ -19,7 +19,20 @@ import (
 //
 // A client with a [cluster.Client.Installation] leaves the records of other installations alone.
 func ReleaseAll(ctx context.Context, client *cluster.Client, namespaces ...string) (int, error) {
-	return everywhere(ctx, client, time.Time{}, remove, namespaces)
+	n, err := everywhere(ctx, client, time.Time{}, remove, namespaces)
+	return n, errors.Join(err, forgetCopies(ctx, client, namespaces))
+}
+
+// forgetCopies removes the records from the HPAs of ScaledObjects. KEDA copies annotations to them, and
+// does not notice when some of them go.
+func forgetCopies(ctx context.Context, client *cluster.Client, namespaces []string) error {
+	all, err := client.Autoscalers(ctx, namespaces...)
+	if err != nil {
+		return err
+	}
+	list, wished := slices.DeleteFunc(all.All(), func(a *cluster.Autoscaler) bool { return !a.UnderKEDA() || !recorded(a) }), always(wish{verb: forget})
+	_, err = work(ctx, client, pending(list, client.Installation, time.Time{}, wished), time.Time{}, wished)
+	return err
 }
 
 // ReleaseTuning gives back every target and window, and leaves the floors. They are safe only while a

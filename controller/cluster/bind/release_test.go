@@ -1,0 +1,42 @@
+package bind_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/self-scaling/self-scaling/controller/cluster/bind"
+)
+
+// KEDA has copied a record to its HPA, and has missed that the ScaledObject no longer has it.
+func TestAReleaseRemovesTheCopyOfKEDA(t *testing.T) {
+	const hpa = `apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  name: keda-hpa-web
+  ownerReferences: [{apiVersion: keda.sh/v1alpha1, kind: ScaledObject, name: web, uid: so, controller: true}]
+  annotations: {team: shop, RECORD}
+spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minReplicas: 5, maxReplicas: 8}
+`
+	record := map[string]string{"floor": "5", "user-min-replicas": "2", "expires": "2100-01-01T00:00:00Z", "installation": "ours"}
+	var spelled []string
+	for name, value := range record {
+		spelled = append(spelled, "self-scaling.github.io/"+name+": '"+value+"'")
+	}
+	for installation, left := range map[string]int{"ours": 1, "": 1, "another": 1 + len(record)} {
+		f := start(t, strings.Replace(hpa, "RECORD", strings.Join(spelled, ", "), 1))
+		f.client.Installation = installation
+		before := f.server.Get("horizontalpodautoscalers", "default", "keda-hpa-web")
+		if n, err := bind.ReleaseAll(t.Context(), f.client); n != 0 || err != nil {
+			t.Errorf("as %q: %d floors released, %v; want none", installation, n, err)
+		}
+		after := f.server.Get("horizontalpodautoscalers", "default", "keda-hpa-web")
+		if got := after.GetAnnotations(); len(got) != left || got["team"] != "shop" {
+			t.Errorf("as %q: the annotations are %v, want %d with that of the user", installation, got, left)
+		}
+		if diff := cmp.Diff(before.Object["spec"], after.Object["spec"]); diff != "" {
+			t.Errorf("as %q: the spec is KEDA's (-before +after):\n%s", installation, diff)
+		}
+	}
+}
