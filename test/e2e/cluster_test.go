@@ -147,12 +147,13 @@ func (c cluster) dump(t *testing.T, namespace string) {
 // errFinal is wrapped by a failure that waiting does not mend.
 var errFinal = errors.New("final")
 
-// eventually waits until a condition holds.
+// eventually waits until a condition holds. Most conditions start kubectl, so a long wait asks less often:
+// the node needs the processors.
 func eventually(t *testing.T, what string, limit time.Duration, holds func() error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	for {
+	for began := time.Now(); ; {
 		err := holds()
 		if err == nil {
 			return
@@ -163,7 +164,7 @@ func eventually(t *testing.T, what string, limit time.Duration, holds func() err
 		select {
 		case <-ctx.Done():
 			t.Fatalf("%s: not within %s: %v", what, limit, err)
-		case <-time.After(500 * time.Millisecond):
+		case <-time.After(min(500*time.Millisecond+time.Since(began)/10, 2*time.Second)):
 		}
 	}
 }
