@@ -36,7 +36,7 @@ const (
 	kedaVersion    = "v2.20.2"
 	kedaModule     = "github.com/kedacore/keda/v2"
 	modelVersion   = "v0.10.2"
-	modelPackage   = "github.com/llm-d/llm-d-inference-sim/cmd/llm-d-inference-sim"
+	modelModule    = "github.com/llm-d/llm-d-inference-sim"
 	helm4Version   = "v4.2.0"
 	helm4Module    = "helm.sh/helm/v4"
 )
@@ -101,7 +101,7 @@ var kedaPrograms = []tool{
 var simulator = tool{name: "kwok", version: kwokVersion, pkg: kwokPackage}
 
 // modelServer is built only for the test of queues: it plays vLLM without a GPU.
-var modelServer = tool{name: "llm-d-inference-sim", version: modelVersion, pkg: modelPackage}
+var modelServer = tool{name: "llm-d-inference-sim", version: modelVersion, pkg: "./cmd/llm-d-inference-sim", sources: modelModule}
 
 func argoMajor(version string) string { major, _, _ := strings.Cut(version, "."); return major }
 func argoModule(version string) string {
