@@ -236,15 +236,17 @@ status: {currentReplicas: 2, currentMetrics: [{type: Pods, pods: {metric: {name:
 
 func TestAFloorIsThereBeforeTheRequestsRise(t *testing.T) {
 	in := install(t, "mode: Auto")
-	in.server.Load("kubectl", `apiVersion: v1
+	for _, name := range []string{"web-a", "web-b"} {
+		in.server.Load("kubectl", `apiVersion: v1
 kind: Pod
 metadata:
-  name: web-a
+  name: `+name+`
   labels: {app: web, service: shop, app.kubernetes.io/servicecomponent: web}
   ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, uid: uid-web, controller: true}]
 spec: {containers: [{name: a, resources: {requests: {cpu: 500m}}}]}
 status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
 `)
+	}
 	in.measure(busy{in})
 	if err := in.decide(now); err != nil {
 		t.Fatal(err)
