@@ -73,8 +73,8 @@ verify: lint test test-race ## what must pass before a commit is shared
 
 ##@ Slower checks
 
-test-race: ## run the same tests under the race detector
-	CGO_ENABLED=1 $(GO) test -race -timeout 60m ./...
+test-race: ## run the same tests under the race detector, or those of the packages RACED
+	CGO_ENABLED=1 $(GO) test -race -timeout 60m $(or $(RACED),./...)
 
 test-compat: ## compare interfaces and stores with those of the releases, and try the program of go install
 	$(GO) test -count=1 -timeout 30m -tags compat ./test/compat
