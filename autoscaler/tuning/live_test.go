@@ -97,6 +97,7 @@ func TestWithoutLiveFloorsTheFallbackApplies(t *testing.T) {
 		"a lower own target": func(k *framework.Candidate) { k.Policy.CPUUtilization = .35 },
 		"a larger request":   func(k *framework.Candidate) { k.Requests[schemas.CPU] = 2 },
 		"a request that leaves no room for the tolerance": func(k *framework.Candidate) { k.Requests[schemas.CPU] = .6 },
+		"an own target below 7/8 of it":                   func(k *framework.Candidate) { k.Policy.CPUUtilization = .68 },
 		"a smaller capacity":                              func(k *framework.Candidate) { k.Policy.PeakUtilization = .75 },
 	} {
 		if k := prepared(change); k.Live == nil || k.Policy.Quantile != .9 || k.Policy.TunedTarget != 0 || k.Policy.TunedWindow != 0 {

@@ -133,3 +133,15 @@ func TestUnfinishedComponentsKeepTheirChoiceForADay(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestAReviewTakesBackWhatHasHarmed(t *testing.T) {
+	w := newWorld(t)
+	harmed := &daily.Balance{Minutes: 1440, With: daily.Scaling{Short: 2000, Hours: 480}, Alone: daily.Scaling{Hours: 480}}
+	w.must(daily.Write(t.Context(), w.env.Store, "test", daily.Table{Day: night.Add(-2 * day), Components: []daily.Component{{ID: part(1), Balance: harmed}}}))
+	_, got := w.run("first")
+	for i := range 3 {
+		if c := got.Of(part(i)).Choice; c == nil || (c.Worse != "") != (i == 1) {
+			t.Errorf("%s has the choice %+v; want only part-1 to be worse off", part(i), c)
+		}
+	}
+}
