@@ -70,22 +70,7 @@ func TestAQuotaLimitsTheRoom(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			server, client := start(t, deployment("web", shop, 1)+pod("web-a", shop, ofWeb, requests+", limits: {cpu: 1}")+tt.documents)
-			components, err := client.Components(t.Context(), cluster.Scope{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			quotas, err := client.Quotas(t.Context(), cluster.Scope{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			quotas.Limit(components[0])
-			got := int32(-1)
-			if left := components[0].Target.CapacityLeft; left != nil {
-				got = *left
-			}
-			if got != tt.want {
-				t.Errorf("there is room for %d more (%s), want %d", got, components[0].Target.CapacityReason, tt.want)
-			}
+			wantRoom(t, client, tt.want)
 			server.Fail = func(_, path string) *apierrors.StatusError {
 				return apierrors.NewForbidden(schema.GroupResource{Resource: "resourcequotas"}, "", nil)
 			}
@@ -111,22 +96,28 @@ func TestGPUsLimitTheRoom(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, client := start(t, deployment("web", shop, 1)+pod("web-a", shop, ofWeb, tt.requests)+tt.documents)
-			components, err := client.Components(t.Context(), cluster.Scope{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			quotas, err := client.Quotas(t.Context(), cluster.Scope{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			quotas.Limit(components[0])
-			got := int32(-1)
-			if left := components[0].Target.CapacityLeft; left != nil {
-				got = *left
-			}
-			if got != tt.want {
-				t.Errorf("there is room for %d more (%s), want %d", got, components[0].Target.CapacityReason, tt.want)
-			}
+			wantRoom(t, client, tt.want)
 		})
+	}
+}
+
+// wantRoom checks the room of the first component under the quotas. -1 is unknown.
+func wantRoom(t *testing.T, client *cluster.Client, want int32) {
+	t.Helper()
+	components, err := client.Components(t.Context(), cluster.Scope{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	quotas, err := client.Quotas(t.Context(), cluster.Scope{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	quotas.Limit(components[0])
+	got := int32(-1)
+	if left := components[0].Target.CapacityLeft; left != nil {
+		got = *left
+	}
+	if got != want {
+		t.Errorf("there is room for %d more (%s), want %d", got, components[0].Target.CapacityReason, want)
 	}
 }
