@@ -74,14 +74,17 @@ spec:
             {{- end }}
           startupProbe:
             httpGet: {path: /livez, port: http{{ if $certificate }}, scheme: HTTPS{{ end }}}
-            failureThreshold: 30
+            failureThreshold: 120
             periodSeconds: 1
+          # On a busy node, a restart would only add work.
           livenessProbe:
             httpGet: {path: /livez, port: http{{ if $certificate }}, scheme: HTTPS{{ end }}}
             periodSeconds: 10
+            timeoutSeconds: 10
           readinessProbe:
             httpGet: {path: /readyz, port: http{{ if $certificate }}, scheme: HTTPS{{ end }}}
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             {{- toYaml $v.resources | nindent 12 }}
           securityContext:

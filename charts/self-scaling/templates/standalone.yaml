@@ -55,7 +55,7 @@ spec:
             {{- end }}
           startupProbe:
             httpGet: {path: /livez, port: http}
-            failureThreshold: 30
+            failureThreshold: 120
             periodSeconds: 1
           # Training takes all processors for a while: slow is not dead.
           livenessProbe:
