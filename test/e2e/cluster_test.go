@@ -148,24 +148,20 @@ func (c cluster) dump(t *testing.T, namespace string) {
 var errFinal = errors.New("final")
 
 // eventually waits until a condition holds. Most conditions start kubectl, so a long wait asks less often:
-// the node needs the processors.
+// the node needs the processors. A look can take long, so only one that began at the limit fails the test.
 func eventually(t *testing.T, what string, limit time.Duration, holds func() error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	defer cancel()
 	for began := time.Now(); ; {
-		err := holds()
-		if err == nil {
+		last := time.Since(began) >= limit
+		switch err := holds(); {
+		case err == nil:
 			return
-		}
-		if errors.Is(err, errFinal) {
+		case errors.Is(err, errFinal):
 			t.Fatalf("%s: %v", what, err)
-		}
-		select {
-		case <-ctx.Done():
+		case last:
 			t.Fatalf("%s: not within %s: %v", what, limit, err)
-		case <-time.After(min(500*time.Millisecond+time.Since(began)/10, 2*time.Second)):
 		}
+		time.Sleep(min(500*time.Millisecond+time.Since(began)/10, 2*time.Second, limit-time.Since(began)))
 	}
 }
 

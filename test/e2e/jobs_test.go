@@ -118,10 +118,14 @@ func TestJobsByHand(t *testing.T) {
 		if floor == "1" {
 			t.Fatalf("minReplicas is 1; %+v", r.status(t, "web"))
 		}
-		out, err := r.selfscale(t, address, token, "explain", r.namespace+"/shop/web")
-		if want := fmt.Sprintf("%d %% (HorizontalPodAutoscaler/web-0)", utilization); err != nil || !strings.Contains(out, "The floor is "+floor+": it is in force") || !strings.Contains(out, want) {
-			t.Errorf("explain tells neither of the floor %s nor of %s: %v\n%s", floor, want, err, out)
-		}
+		// A busy API answers with the number that it has seen last, which may be a minute old.
+		eventually(t, "explain tells of the floor and the target", 90*time.Second, func() error {
+			out, err := r.selfscale(t, address, token, "explain", r.namespace+"/shop/web")
+			if want := fmt.Sprintf("%d %% (HorizontalPodAutoscaler/web-0)", utilization); err == nil && !(strings.Contains(out, "The floor is "+floor+": it is in force") && strings.Contains(out, want)) {
+				err = fmt.Errorf("want %s and %s in\n%s", floor, want, out)
+			}
+			return err
+		})
 		t.Logf("FIGURE plain Jobs, by REST: minReplicas is %s, at the %d %% that the autoscaler wants", floor, utilization)
 	})
 	t.Run("a run is stopped", func(t *testing.T) {

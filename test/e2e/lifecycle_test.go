@@ -93,17 +93,17 @@ var passing = regexp.MustCompile(`^(events|events\.events\.k8s\.io|endpoints|end
 func (r *release) everything(t *testing.T) []string {
 	t.Helper()
 	var all []string
-	for kind := range strings.FieldsSeq(r.kubectl(t, "", "api-resources", "--namespaced", "--verbs=list", "--output=name")) {
-		if passing.MatchString(kind) {
-			continue
+	// A kind may go while we look, since other tests bring their own. A server of metrics may not answer.
+	eventually(t, "all kinds are listed", 3*time.Minute, func() error {
+		out, err := r.try(t.Context(), "", "api-resources", "--namespaced", "--verbs=list", "--output=name")
+		if err != nil {
+			return err
 		}
-		// A kind may go while we look: other tests bring their own.
-		out, err := r.try(t.Context(), "", "get", kind, "--namespace="+r.namespace, "--ignore-not-found", "--output=name")
-		if err != nil && !strings.Contains(err.Error(), "the server doesn't have a resource type") {
-			t.Fatal(err)
-		}
-		all = append(all, strings.Fields(out)...)
-	}
+		kinds := slices.DeleteFunc(strings.Fields(out), passing.MatchString)
+		out, err = r.try(t.Context(), "", "get", strings.Join(kinds, ","), "--namespace="+r.namespace, "--ignore-not-found", "--output=name")
+		all = strings.Fields(out)
+		return err
+	})
 	all = append(all, strings.Fields(r.kubectl(t, "", "get", "pods", "--namespace="+r.namespace, "--selector=app.kubernetes.io/part-of=self-scaling", "--ignore-not-found", "--output=name"))...)
 	for _, kind := range []string{"clusterroles", "clusterrolebindings", "validatingadmissionpolicies", "priorityclasses"} {
 		out := r.kubectl(t, "", "get", kind, "--selector=app.kubernetes.io/part-of=self-scaling", "--ignore-not-found",
