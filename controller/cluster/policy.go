@@ -201,6 +201,7 @@ func (c *Client) EnsurePolicies(ctx context.Context, p Policies, components []*C
 			ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: PolicyName(key.Service) + c.PolicySuffix},
 			Spec:       v1alpha1.ScalingPolicySpec{Service: key.Service, Settings: schemas.Settings{Mode: &mode}},
 		}
+		policy.Annotations = map[string]string{annotationGenerated: policy.Name}
 		object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(policy)
 		if err != nil {
 			return made, schemas.WithCode(schemas.CodeInternal, err)

@@ -22,12 +22,17 @@ func outranks(a, b *v1alpha1.ScalingPolicy) bool {
 	return older(a, b)
 }
 
+// annotationGenerated has the name under which self-scaling has created a policy. A person's copy has another one.
+const annotationGenerated = "self-scaling.github.io/generated-as"
+
 // generated reports whether self-scaling has created a policy, and nobody has applied a manifest to it.
+// A tool that restores a backup manages all fields, our annotation too.
 func generated(p *v1alpha1.ScalingPolicy) bool {
 	ours := false
 	for _, e := range p.ManagedFields {
 		if managesField(&e, "service") || managesField(&e, corev1.LastAppliedConfigAnnotation) {
-			if ours = e.Manager == FieldManager; !ours {
+			restored := managesField(&e, annotationGenerated) && p.Annotations[annotationGenerated] == p.Name
+			if ours = e.Manager == FieldManager || restored; !ours {
 				return false
 			}
 		}

@@ -122,3 +122,16 @@ func TestAPersonsPolicyWins(t *testing.T) {
 		})
 	}
 }
+
+// The person's policy is a renamed copy of ours. A restore drops the managers, and creates ours first.
+func TestAPersonsPolicyWinsAfterARestore(t *testing.T) {
+	key, policies := cluster.ServiceKey{Namespace: "none", Service: "restored"}, cluster.Policies{}
+	must(client.EnsurePolicies(t.Context(), policies, []*cluster.Component{{ID: schemas.ComponentID{Namespace: key.Namespace, Service: key.Service}}}))
+	backup := must(run("", "kubectl", "get", "scalingpolicy/restored", "--namespace=none", "--output=yaml"))
+	check(t, do(backup, "kubectl", "delete", "--filename=-"))
+	for _, manifest := range []string{backup, strings.NewReplacer("name: restored", "name: restored-git", "Shadow", "Auto").Replace(backup)} {
+		check(t, do(manifest, "kubectl", "create", "--filename=-"))
+	}
+	policies, _, err := client.Policies(t.Context(), key.Namespace)
+	check(t, errors.Join(err, is(policies[key].Name, "restored-git")))
+}
