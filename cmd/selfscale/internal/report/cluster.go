@@ -58,7 +58,8 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 		if found, err = in.described(ctx, source, now); err != nil {
 			return nil, fmt.Errorf("%w (and the autoscalers cannot be read from the API server: %w)", err, refused)
 		}
-		in.Notes = append(in.Notes, fmt.Sprintf("The autoscalers are those that kube-state-metrics describes, without their behavior, because the API server could not be asked: %v.", refused))
+		in.Notes = append(in.Notes, fmt.Sprintf("The autoscalers are those that kube-state-metrics describes, without their behavior, because the API server could not be asked: %v.", refused),
+			"It does not show a VerticalPodAutoscaler, a canary or a paused ScaledObject. Such a workload would get no floors, and selfscale doctor names it.")
 	}
 	if len(in.Workloads) == 0 {
 		return nil, schemas.Errorf(schemas.CodeNotFound, "there is no workload with a HorizontalPodAutoscaler in %s", cmp.Or(strings.Join(o.Namespaces, ", "), "the cluster"))

@@ -182,7 +182,7 @@ func TestWithoutRightsInTheClusterPrometheusDescribesTheAutoscalers(t *testing.T
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	var queries atomic.Int32
 	out := run(t, cli.ReportOptions{UsageOptions: cli.UsageOptions{Prometheus: cli.PrometheusOptions{Server: server(t, &queries)}, Kubeconfig: kubeconfig(t, api)}, Output: cli.TableOutput})
-	for _, want := range []string{"shop/web   3-40 at 80 % ", "it also scales on http_requests", "The autoscalers are those that kube-state-metrics describes"} {
+	for _, want := range []string{"shop/web   3-40 at 80 % ", "it also scales on http_requests", "The autoscalers are those that kube-state-metrics describes", "would get no floors"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the report lacks %q:\n%s", want, out)
 		}
