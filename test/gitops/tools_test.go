@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/fluxcd/pkg/ssa"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	runtimeclient "sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -24,10 +25,32 @@ func helm(program, namespace, release, manifest string, flags ...string) error {
 	return do("", program, append([]string{"upgrade", "--install", "--namespace=" + namespace, release, chart}, flags...)...)
 }
 
+func newFlux() *ssa.ResourceManager {
+	return ssa.NewResourceManager(must(runtimeclient.New(config, runtimeclient.Options{})), nil, ssa.Owner{Field: "kustomize-controller", Group: "kustomize.toolkit.fluxcd.io"})
+}
+
+// Flux undoes what kubectl has changed, unless it has another name, as in docs/leaving.md.
+func TestAPauseByKubectlOutlastsFlux(t *testing.T) {
+	options := ssa.DefaultApplyOptions()
+	options.Cleanup.FieldManagers = []ssa.FieldManager{{Name: "kubectl", OperationType: metav1.ManagedFieldsOperationUpdate}}
+	for manager, stays := range map[string]bool{"kubectl-annotate": false, "pause": true} {
+		sync := func() {
+			var policy unstructured.Unstructured
+			check(t, policy.UnmarshalJSON(fmt.Appendf(nil, `{"apiVersion": "self-scaling.github.io/v1alpha1", "kind": "ScalingPolicy",
+				"metadata": {"namespace": "none", "name": %[1]q}, "spec": {"service": %[1]q, "mode": "Auto"}}`, manager)))
+			must(newFlux().ApplyAll(t.Context(), []*unstructured.Unstructured{&policy}, options))
+		}
+		sync()
+		check(t, do("", "kubectl", "annotate", "--namespace=none", "--field-manager="+manager, "--overwrite", "scalingpolicy", manager, cluster.AnnotationPaused+"=true"))
+		sync()
+		check(t, is(cluster.IsPaused(must(client.Policy(t.Context(), "none", manager))), stays))
+	}
+}
+
 // Flux applies only on the server's side, so kubectl and Helm 3 stand for the client's side. A tool that
 // ignores minReplicas sends the live number.
 func TestToolsAndRecipes(t *testing.T) {
-	flux := ssa.NewResourceManager(must(runtimeclient.New(config, runtimeclient.Options{})), nil, ssa.Owner{Field: "kustomize-controller", Group: "kustomize.toolkit.fluxcd.io"})
+	flux := newFlux()
 	var action ssa.Action
 	for tool, deploy := range map[string]step{
 		"flux": func(m orders.Manifest) error {
