@@ -54,7 +54,8 @@ func main() {
 		}))
 		check(set.Add(&schemas.Sample{
 			Component: schemas.ComponentID{Namespace: "store", Service: "shop", Component: "web"}, Start: at,
-			Custom: &schemas.Metric{Name: "requests_per_second", Target: 20, Usage: &schemas.Usage{Mean: requests, Max: requests + 5, Count: 15}},
+			Custom:  &schemas.Metric{Name: "requests_per_second", Target: 20, Usage: &schemas.Usage{Mean: requests, Max: requests + 5, Count: 15}},
+			Minutes: map[schemas.Resource]schemas.Readings{schemas.Custom: slices.Repeat(schemas.Readings{requests}, 15)},
 		}))
 	}
 	table := samples.New(store, samples.Options{Writer: "night"})
