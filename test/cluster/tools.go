@@ -347,9 +347,11 @@ func (b toolbox) vendorArgo(ctx context.Context, t tool) (string, error) {
 			return "", err
 		}
 	}
-	// -e: the page that is embedded is missing, and comes below.
-	if err := run(ctx, command{dir: dir, env: buildEnv, nice: true}, "go", "mod", "vendor", "-e"); err != nil {
-		return "", err
+	// -e: the page that is embedded is missing, and comes below. It would hide a failed download, too.
+	for _, args := range [][]string{{"mod", "download"}, {"mod", "vendor", "-e"}} {
+		if err := run(ctx, command{dir: dir, env: buildEnv, nice: true}, "go", args...); err != nil {
+			return "", err
+		}
 	}
 	root := filepath.Join(dir, "vendor", argoModule(t.version))
 	signals := filepath.Join(root, "workflow", "executor", "osspecific")
