@@ -86,7 +86,8 @@ func TestScale(t *testing.T) {
 		}
 	})
 	r.seedFromHere(t)
-	r.kubectl(t, "apiVersion: self-scaling.github.io/v1alpha1\nkind: ScalingPolicy\nmetadata: {name: fleet}\nspec: {service: fleet, mode: Auto, createHPA: true}\n",
+	// The last pods may have waited so long for kwok that their measured start would allow no live floors.
+	r.kubectl(t, "apiVersion: self-scaling.github.io/v1alpha1\nkind: ScalingPolicy\nmetadata: {name: fleet}\nspec: {service: fleet, mode: Auto, createHPA: true, leadTime: 1m}\n",
 		"apply", "--namespace="+r.namespace, "--filename=-")
 	r.install(t, "controller.replicas=1", "api.enabled=false", "schedules.cycle.suspend=true", "schedules.train.suspend=true")
 	for i, limit := range []time.Duration{3 * time.Minute, time.Minute} {
@@ -192,6 +193,11 @@ spec:
 func (r *release) simulateNodes(t *testing.T) {
 	t.Helper()
 	const port = 10247
+	// One kwok answers for all nodes, and needs more time than a kubelet has.
+	r.kubectl(t, "", "patch", "deployment/metrics-server", "--namespace=kube-system", "--type=json", `--patch=[
+		{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--metric-resolution=60s"},
+		{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--kubelet-request-timeout=50s"}]`)
+	t.Cleanup(func() { r.afterwards(t, "rollout", "undo", "deployment/metrics-server", "--namespace=kube-system") })
 	dir := t.TempDir()
 	kwok := moduleFile(t, "sigs.k8s.io/kwok@v0.8.0", "kustomize")
 	config := filepath.Join(dir, "kwok.yaml")
