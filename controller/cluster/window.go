@@ -1,10 +1,6 @@
 package cluster
 
 import (
-	"encoding/json"
-	"slices"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -16,10 +12,6 @@ import (
 
 // BehaviorField is the field that holds the window, in the spec.
 const BehaviorField = "behavior"
-
-// defaultBehavior is what an API server adds to a behavior that has only a window.
-const defaultBehavior = `{"scaleDown":{"policies":[{"periodSeconds":15,"type":"Percent","value":100}],"selectPolicy":"Max"},` +
-	`"scaleUp":{"policies":[{"periodSeconds":15,"type":"Pods","value":4},{"periodSeconds":15,"type":"Percent","value":100}],"selectPolicy":"Max","stabilizationWindowSeconds":0}}`
 
 var windowPath = []string{"scaleDown", "stabilizationWindowSeconds"}
 
@@ -51,22 +43,10 @@ func (a *Autoscaler) UsersWindow() any {
 	if user, ok := a.UserWindow(); ok {
 		return Window(user)
 	}
-	if loan.Window.Read(a.Object).Own == loan.None && a.onlyWindow() {
+	if loan.Window.Read(a.Object).Own == loan.None && loan.OnlyWindow(a.Object) {
 		return nil
 	}
 	return Window(nil)
-}
-
-// onlyWindow reports whether nobody has asked for anything in the behavior but the window. After a restore
-// from a backup, only the values tell.
-func (a *Autoscaler) onlyWindow() bool {
-	behavior, _, _ := unstructured.NestedMap(a.Object.Object, "spec", BehaviorField)
-	unstructured.RemoveNestedField(behavior, windowPath...)
-	rest, _ := json.Marshal(behavior) // it was JSON before
-	applied := slices.ContainsFunc(a.Object.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool {
-		return e.Operation == metav1.ManagedFieldsOperationApply && (managesField(&e, "scaleUp") || managesField(&e, "policies") || managesField(&e, "selectPolicy"))
-	})
-	return len(a.managersOf(BehaviorField)) == 0 || !applied && (string(rest) == defaultBehavior || string(rest) == `{"scaleDown":{}}`)
 }
 
 // userBehavior returns the behavior with the user's own window.

@@ -152,6 +152,9 @@ func TestAReleaseLeavesTheLastManifest(t *testing.T) {
 			for seed := range *count {
 				orders.Play(t, config, way, way != "none", seed)
 			}
+			for _, seed := range orders.Rare {
+				orders.Play(t, config, way, way != "none", seed)
+			}
 		})
 	}
 }

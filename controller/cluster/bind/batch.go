@@ -28,11 +28,11 @@ type job struct {
 
 func (j *job) key() string { return j.before.Object.GetNamespace() + "/" + j.before.String() }
 
-// marked returns the autoscalers with an annotation of self-scaling, or with a lent claim that a
+// marked returns the autoscalers with an annotation of self-scaling, or with a claim that a
 // replacement has left. It ignores the HPA of a ScaledObject, to which KEDA copies the annotations.
 func marked(all *cluster.Autoscalers) []*cluster.Autoscaler {
 	return slices.DeleteFunc(all.All(), func(a *cluster.Autoscaler) bool {
-		return a.UnderKEDA() || !recorded(a) && !slices.ContainsFunc(loan.Fields[:], func(f loan.Field) bool { return f.Lent(a.Object) })
+		return a.UnderKEDA() || !recorded(a) && !loan.Claimed(a.Object) && !slices.ContainsFunc(loan.Fields[:], func(f loan.Field) bool { return f.Lent(a.Object) })
 	})
 }
 

@@ -51,14 +51,14 @@ func plan(a *cluster.Autoscaler, w wish, now time.Time) request {
 		return q
 	}
 	var claims [len(loan.Fields)]loan.Claim
-	unsettled := false
+	unsettled := loan.Claimed(a.Object)
 	for _, name := range loan.Fields {
 		f := r.fields[name]
 		claims[name] = loan.Claim{By: f.By, Lent: f.borrowed() || f.changes()}
 		unsettled = unsettled || !claims[name].Lent && name.Lent(a.Object)
 	}
 	spec := specPatch(a, &r, w.whole)
-	if len(spec) == 0 && maps.Equal(marks, r.stored) && (r.owned || !unsettled && (len(marks) == 0 || !a.Managed())) {
+	if len(spec) == 0 && maps.Equal(marks, r.stored) && (r.owned || !unsettled) {
 		return q
 	}
 	annotations := map[string]any{}

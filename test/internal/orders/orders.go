@@ -298,3 +298,10 @@ func (o *order) restore() {
 	o.must(o.objects.Create(o.t.Context(), o.backup, metav1.CreateOptions{FieldManager: "restore"}))
 	o.manifest, o.orphaned = o.saved, o.tool == "apply"
 }
+
+// Rare are the seeds of orders that are too rare for a short run. In each, a writer crashes after the request
+// that brings a behavior, there is no admission, and a deployment with a window of its own follows.
+var Rare = []uint64{
+	5673, 11675, 17604, 19489, 20648, 27691, 34693, 40032, 44853, 50467, 61276, 64676,
+	66263, 67204, 74655, 75255, 78454, 80023, 81259, 83209, 85414, 88856, 89493, 93807,
+}

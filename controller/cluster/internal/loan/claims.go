@@ -137,6 +137,11 @@ func (f Field) Lent(o *unstructured.Unstructured) bool {
 	return slices.ContainsFunc(entries(o), func(e entry) bool { return e.has(lent) })
 }
 
+// Claimed reports whether self-scaling claims a part of the spec.
+func Claimed(o *unstructured.Unstructured) bool {
+	return slices.ContainsFunc(entries(o), func(e entry) bool { return e.name() == Manager && e.has(claimOf("spec")) })
+}
+
 // Lend turns each claim to the field into a lent one. It changes the object.
 func (f Field) Lend(o *unstructured.Unstructured) {
 	plain, lent := f.spellings(o)

@@ -78,18 +78,22 @@ type Value int32
 const (
 	Unset Value = -1
 	None  Value = -2 // a window is absent together with the whole behavior
+	// Hollow is a window that is gone from the behavior that it has brought. No record has this value.
+	Hollow Value = -3
 )
 
 // Number returns the number, or false if there is none.
 func (v Value) Number() (int32, bool) { return int32(max(v, 0)), v >= 0 }
 
-// Is reports whether two values are the same number, or both absent.
-func (v Value) Is(other Value) bool { return max(v, Unset) == max(other, Unset) }
+// Is reports whether two values are the same number, or both absent. A [Hollow] behavior still has to go.
+func (v Value) Is(other Value) bool {
+	return max(v, Unset) == max(other, Unset) && (v == Hollow) == (other == Hollow)
+}
 
 // String spells the value for an annotation.
 func (v Value) String() string {
 	switch v {
-	case Unset:
+	case Unset, Hollow:
 		return "unset"
 	case None:
 		return "none"
@@ -190,6 +194,9 @@ func (f Field) Read(o *unstructured.Unstructured) State {
 	own, readable := Parse(text)
 	if !readable || written != own {
 		s.Asked = max(written, 0)
+	}
+	if f == Window && live == Unset && own == None && hollow(o) {
+		s.Live, s.Own = Hollow, None
 	}
 	if s.Reset = !written.Is(live); s.Reset || live < 0 {
 		return s
