@@ -300,13 +300,25 @@ type Autoscalers struct {
 // Autoscalers lists the autoscalers of the namespaces, or of all namespaces if none is
 // given. A cluster may lack KEDA and vertical autoscalers.
 func (c *Client) Autoscalers(ctx context.Context, namespaces ...string) (*Autoscalers, error) {
+	return listAutoscalers(ctx, c.Objects, namespaces)
+}
+
+// SharedAutoscalers is [Client.Autoscalers] with [Share].
+func (c *Client) SharedAutoscalers(ctx context.Context, namespaces ...string) (*Autoscalers, error) {
+	return listAutoscalers(ctx, c.SharedObjects, namespaces)
+}
+
+// lister reads a page of a list.
+type lister func(context.Context, schema.GroupVersionResource, string, metav1.ListOptions) (*unstructured.UnstructuredList, error)
+
+func listAutoscalers(ctx context.Context, objects lister, namespaces []string) (*Autoscalers, error) {
 	out := NewAutoscalers()
 	scope := Scope{Namespaces: namespaces}
 	for _, ns := range scope.namespaces() {
 		for _, resource := range []schema.GroupVersionResource{HPAResource, ScaledObjectResource, VPAResource} {
 			var found []*unstructured.Unstructured
 			err := pages(ctx, resource.Resource, func() { found = nil }, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
-				list, err := c.Objects(ctx, resource, ns, opts)
+				list, err := objects(ctx, resource, ns, opts)
 				if err != nil {
 					if apierrors.IsNotFound(err) && resource != HPAResource {
 						return "", nil

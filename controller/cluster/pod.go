@@ -81,7 +81,7 @@ type Scaled struct {
 // deleted, and without those of jobs. It also returns all components that have pods or
 // are scaled to 0.
 func (c *Client) Pods(ctx context.Context, scope Scope) (pods []*Pod, components map[schemas.ComponentID]Scaled, err error) {
-	scalers, err := c.Autoscalers(ctx, scope.Namespaces...)
+	scalers, err := c.SharedAutoscalers(ctx, scope.Namespaces...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -132,7 +132,11 @@ func (w *workloads) pods(ctx context.Context, scope Scope) ([]*Pod, error) {
 					ofJob(p) || p.DeletionTimestamp != nil || p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed {
 					return
 				}
-				out = append(out, newPod(id, p))
+				pod := newPod(id, p)
+				if len(out) > before { // a list is sorted by name
+					pod.shareWith(out[len(out)-1])
+				}
+				out = append(out, pod)
 			})
 		})
 		if err != nil {

@@ -40,10 +40,30 @@ func each[T any, P interface {
 	return list.Continue, err
 }
 
+// Each calls visit for every object of a list, and holds only one of them in memory. If the list
+// has to begin again, it visits objects twice.
+func Each[T any, P interface {
+	*T
+	Unmarshal([]byte) error
+}](ctx context.Context, c *Client, resource schema.GroupVersionResource, namespace, what string, visit func(P)) error {
+	return pages(ctx, what, func() {}, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
+		return each(ctx, c, resource, namespace, opts, "", visit)
+	})
+}
+
 // Objects reads a page of a list of any resource, object by object, and trims each
 // object with [Trim]. It does not trim an autoscaler that self-scaling created,
 // because that is written back. The error is the API server's.
 func (c *Client) Objects(ctx context.Context, resource schema.GroupVersionResource, namespace string, opts metav1.ListOptions) (*unstructured.UnstructuredList, error) {
+	return c.objects(ctx, resource, namespace, opts, func(*unstructured.Unstructured) {})
+}
+
+// SharedObjects is [Client.Objects] with [Share].
+func (c *Client) SharedObjects(ctx context.Context, resource schema.GroupVersionResource, namespace string, opts metav1.ListOptions) (*unstructured.UnstructuredList, error) {
+	return c.objects(ctx, resource, namespace, opts, Share)
+}
+
+func (c *Client) objects(ctx context.Context, resource schema.GroupVersionResource, namespace string, opts metav1.ListOptions, lighten func(*unstructured.Unstructured)) (*unstructured.UnstructuredList, error) {
 	out := &unstructured.UnstructuredList{}
 	list, err := c.stream(ctx, resource, namespace, opts, "application/json", func(data []byte, _ bool) error {
 		o := unstructured.Unstructured{}
@@ -53,6 +73,7 @@ func (c *Client) Objects(ctx context.Context, resource schema.GroupVersionResour
 		if a := (&Autoscaler{resource, &o}); !a.Owned() {
 			Trim(&o)
 		}
+		lighten(&o)
 		out.Items = append(out.Items, o)
 		return nil
 	})

@@ -50,7 +50,7 @@ func (cl *Cluster) followPause(ctx context.Context) {
 func (cl *Cluster) Leave(ctx context.Context, relieved func(context.Context) bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaving)
 	defer cancel()
-	all, err := cl.quick.Autoscalers(ctx, cl.opts.Scope.Namespaces...)
+	all, err := cl.quick.SharedAutoscalers(ctx, cl.opts.Scope.Namespaces...)
 	if err == nil {
 		tuned := slices.ContainsFunc(all.All(), func(a *cluster.Autoscaler) bool { return a.HasTarget() || a.HasWindow() })
 		if !tuned || relieved != nil && relieved(ctx) {

@@ -115,7 +115,7 @@ func (cl *Cluster) look(ctx context.Context) (w wishes, scalers *cluster.Autosca
 	if w = cl.listedWishes(ctx); w.err != nil {
 		return w, nil, false, w.err
 	}
-	scalers, err = cl.client.Autoscalers(ctx, cl.opts.Scope.Namespaces...)
+	scalers, err = cl.client.SharedAutoscalers(ctx, cl.opts.Scope.Namespaces...)
 	return w, scalers, false, err
 }
 
@@ -245,7 +245,7 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 	}
 	now = now.Add(-ahead)
 	if !ok {
-		if scalers, err = cl.client.Autoscalers(ctx, cl.opts.Scope.Namespaces...); err != nil {
+		if scalers, err = cl.client.SharedAutoscalers(ctx, cl.opts.Scope.Namespaces...); err != nil {
 			return controller.Reconciled{}, err
 		}
 	}

@@ -15,10 +15,10 @@
 package usage
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"maps"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -66,35 +66,6 @@ type bucket struct {
 	components map[schemas.ComponentID]*total
 	readings   int   // that succeeded
 	err        error // of the last one that did not
-}
-
-// total adds readings of one component up.
-type total struct {
-	usage    map[schemas.Resource]*sum
-	replicas int32
-	requests schemas.Requests
-	metric   *schemas.Metric // without its usage; nil if there is none
-	// scaling is nil if the component has had no autoscaler.
-	scaling *schemas.Scaling
-}
-
-// scaled adds a reading of how the component is scaled.
-func (t *total) scaled(minute int, r *reading) {
-	if r.setup == nil {
-		return
-	}
-	if t.scaling == nil {
-		unknown := func() []int32 { return slices.Repeat([]int32{-1}, int(schemas.DefaultStep/interval)) }
-		t.scaling = &schemas.Scaling{Pods: unknown(), Ready: unknown(), Floor: unknown()}
-	}
-	s := t.scaling
-	s.Pods[minute], s.Ready[minute], s.Floor[minute], s.Setup = r.replicas, r.ready, r.floor, *r.setup
-}
-
-type sum struct {
-	total, max float64
-	count      int32
-	minutes    schemas.Readings
 }
 
 // New returns a sampler that has measured nothing yet.
@@ -167,35 +138,12 @@ func (s *Sampler) Read(ctx context.Context) (missing []schemas.ComponentID, err 
 		return nil, err
 	}
 	b.readings++
+	earlier := cmp.Or(s.buckets[start.Add(-schemas.DefaultStep)], b)
 	for id, r := range found {
-		t := b.components[id]
-		if t == nil {
-			t = &total{usage: map[schemas.Resource]*sum{}}
-			b.components[id] = t
+		if b.components[id] == nil {
+			b.components[id] = &total{}
 		}
-		t.replicas, t.requests = r.replicas, r.requests
-		t.scaled(int(now.Sub(start)/interval), r)
-		if m := r.metric; m == nil || t.metric == nil || m.Name != t.metric.Name {
-			delete(t.usage, schemas.Custom) // the readings are those of another metric
-		}
-		t.metric = r.metric
-		if m := r.metric; m != nil && m.Usage != nil {
-			if r.usage == nil {
-				r.usage = map[schemas.Resource]float64{}
-			}
-			r.usage[schemas.Custom] = m.Usage.Mean
-		}
-		for resource, v := range r.usage {
-			u := t.usage[resource]
-			if u == nil {
-				u = &sum{minutes: slices.Repeat(schemas.Readings{math.NaN()}, int(schemas.DefaultStep/interval))}
-				t.usage[resource] = u
-			}
-			u.minutes[now.Sub(start)/interval] = v
-			u.total += v
-			u.max = max(u.max, v)
-			u.count++
-		}
+		b.components[id].add(int(now.Sub(start)/interval), r, earlier.components[id])
 	}
 	return missing, nil
 }
@@ -314,18 +262,8 @@ func (s *Sampler) metrics(ctx context.Context, visit func(*metricsv1beta1.PodMet
 		namespaces = []string{metav1.NamespaceAll}
 	}
 	for _, ns := range namespaces {
-		opts := metav1.ListOptions{Limit: cluster.PageSize}
-		for {
-			var list metricsv1beta1.PodMetricsList
-			if err := s.client.List(ctx, cluster.PodMetrics, ns, opts, &list); err != nil {
-				return cluster.Error("list metrics of pods", err)
-			}
-			for i := range list.Items {
-				visit(&list.Items[i])
-			}
-			if opts.Continue = list.Continue; opts.Continue == "" {
-				break
-			}
+		if err := cluster.Each(ctx, s.client, cluster.PodMetrics, ns, "metrics of pods", visit); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -389,39 +327,7 @@ func (s *Sampler) bucket(start time.Time) []schemas.Sample {
 	}
 	out := make([]schemas.Sample, 0, len(b.components))
 	for _, id := range slices.SortedFunc(maps.Keys(b.components), schemas.ComponentID.Compare) {
-		t := b.components[id]
-		x := schemas.Sample{Component: id, Start: start}
-		x.CPU, x.Memory = t.usage[schemas.CPU].usage(), t.usage[schemas.Memory].usage()
-		for _, r := range schemas.Resources() {
-			if u := t.usage[r]; u != nil {
-				if x.Minutes == nil {
-					x.Minutes = map[schemas.Resource]schemas.Readings{}
-				}
-				x.Minutes[r] = slices.Clone(u.minutes)
-			}
-		}
-		if v, ok := t.requests[schemas.CPU]; ok {
-			x.CPURequest = &v
-		}
-		if v, ok := t.requests[schemas.Memory]; ok {
-			x.MemoryRequest = &v
-		}
-		if t.metric != nil {
-			x.Custom = &schemas.Metric{Name: t.metric.Name, Target: t.metric.Target, Usage: t.usage[schemas.Custom].usage()}
-		}
-		if s := t.scaling; s != nil {
-			x.Scaling = &schemas.Scaling{Pods: slices.Clone(s.Pods), Ready: slices.Clone(s.Ready), Floor: slices.Clone(s.Floor), Setup: s.Setup}
-		}
-		replicas := t.replicas // a copy, because the bucket may still change
-		x.Replicas = &replicas
-		out = append(out, x)
+		out = append(out, b.components[id].sample(id, start))
 	}
 	return out
-}
-
-func (s *sum) usage() *schemas.Usage {
-	if s == nil {
-		return nil
-	}
-	return &schemas.Usage{Mean: s.total / float64(s.count), Max: s.max, Count: s.count}
 }

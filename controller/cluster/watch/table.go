@@ -19,6 +19,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
 // renewal is the shortest duration of a watch. The longest is twice as long.
@@ -52,8 +53,12 @@ func newTable[T any](client *cluster.Client, resource schema.GroupVersionResourc
 	if namespace != "" {
 		name += " in " + namespace
 	}
+	objects := client.SharedObjects
+	if resource == v1alpha1.GroupVersionResource { // whose conditions are compared as a whole
+		objects = client.Objects
+	}
 	list := func(ctx context.Context, opts metav1.ListOptions) (*unstructured.UnstructuredList, error) {
-		return client.Objects(ctx, resource, namespace, opts)
+		return objects(ctx, resource, namespace, opts)
 	}
 	return &table[T]{
 		name: name, objects: client.Dynamic.Resource(resource).Namespace(namespace), list: list,

@@ -88,6 +88,7 @@ func New(client *cluster.Client, opts Options) *Cache {
 func trim(o *unstructured.Unstructured) *unstructured.Unstructured {
 	unstructured.RemoveNestedField(o.Object, "status")
 	cluster.Trim(o)
+	cluster.Share(o)
 	return o
 }
 

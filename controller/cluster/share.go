@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"encoding/json"
+	"maps"
+	"reflect"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/utils/lru"
+)
+
+// This file keeps only one copy of what many objects of a cluster have in common. Nobody may change it.
+
+// parts has parts of objects, by their JSON.
+var parts = lru.New(512)
+
+// share replaces a part of an object with an equal one of an earlier object.
+func share(parent map[string]any, name string) {
+	if parent[name] == nil {
+		return
+	}
+	text, _ := json.Marshal(parent[name]) // it was JSON before
+	if known, ok := parts.Get(string(text)); ok {
+		parent[name] = known
+	} else {
+		parts.Add(string(text), parent[name])
+	}
+}
+
+// Share makes an autoscaler share what is the same in most of them, which is over half of each. Its
+// conditions keep only their type and status. Nobody may change it afterwards.
+func Share(o *unstructured.Unstructured) {
+	for _, entry := range mapsAt(o, "metadata", "managedFields") {
+		share(entry, "fieldsV1")
+	}
+	spec, _ := o.Object["spec"].(map[string]any)
+	share(spec, MetricsField)
+	share(spec, BehaviorField)
+	for _, condition := range mapsAt(o, "status", "conditions") {
+		maps.DeleteFunc(condition, func(name string, _ any) bool { return name != "type" && name != "status" })
+	}
+	status, _ := o.Object["status"].(map[string]any)
+	share(status, "conditions")
+}
+
+// mapsAt returns the maps in a list, and no copies.
+func mapsAt(o *unstructured.Unstructured, path ...string) (out []map[string]any) {
+	field, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
+	list, _ := field.([]any)
+	for _, x := range list {
+		if m, ok := x.(map[string]any); ok {
+			out = append(out, m)
+		}
+	}
+	return out
+}
+
+// shareWith takes what is equal from another pod of the same owner.
+func (p *Pod) shareWith(other *Pod) {
+	if p.Owner == nil || !reflect.DeepEqual(p.Owner, other.Owner) {
+		return
+	}
+	p.Owner = other.Owner
+	shareMap(&p.Labels, other.Labels)
+	shareMap(&p.Requests, other.Requests)
+	shareMap(&p.Limits, other.Limits)
+	if p.Component == other.Component {
+		p.Component = other.Component // its texts
+	}
+	if reflect.DeepEqual(p.placement, other.placement) {
+		p.placement = other.placement
+	}
+}
+
+func shareMap[M ~map[K]V, K, V comparable](m *M, other M) {
+	if maps.Equal(*m, other) {
+		*m = other
+	}
+}
