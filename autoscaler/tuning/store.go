@@ -25,6 +25,9 @@ import (
 // atOnce is the number of components whose usage is in memory at the same time.
 const atOnce = 128
 
+// atOnceInAShard is the same in a shard of a larger fleet, where each batch has to read the files of all shards.
+const atOnceInAShard = 342
+
 // Extend adds to the table of a day how each component is best scaled, for the components that
 // the newest decisions are about. If ctx ends, the table has the choices that were made by then.
 func Extend(ctx context.Context, store *artifact.Store, table *daily.Table) error {
@@ -101,7 +104,11 @@ func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Deci
 			}
 		}
 	}
-	for some := range slices.Chunk(ids, atOnce) {
+	batch := atOnce
+	if store.Span() != (artifact.Span{}) {
+		batch = atOnceInAShard
+	}
+	for some := range slices.Chunk(ids, batch) {
 		weeks, err := measuredIn(ctx, snapshot, some, end.Add(-Days*day), end)
 		if err != nil {
 			return err

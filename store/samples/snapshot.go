@@ -68,6 +68,9 @@ type Range struct {
 // delays a run by a few requests instead of one for each day.
 const readAhead = 4
 
+// readAheadBytes limits the size of those files together, unless it is only one.
+const readAheadBytes = 64 << 20
+
 // files calls yield for each file of a table that may contain samples of [from,
 // to), the oldest first. One file is decoded at a time.
 func (s *Snapshot) files(ctx context.Context, table *columnar.Schema, from, to time.Time, yield func(*columnar.SamplesReader) error) error {
@@ -78,12 +81,16 @@ func (s *Snapshot) files(ctx context.Context, table *columnar.Schema, from, to t
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var ahead []<-chan fetched
+	var bytes int64 // of the files in ahead
 	for i, f := range files {
 		for next := i + len(ahead); next < len(files) && len(ahead) < readAhead; next++ {
-			ahead = append(ahead, s.fetch(ctx, files[next]))
+			if len(ahead) > 0 && bytes+files[next].Bytes > readAheadBytes {
+				break
+			}
+			ahead, bytes = append(ahead, s.fetch(ctx, files[next])), bytes+files[next].Bytes
 		}
 		got := <-ahead[0]
-		ahead = ahead[1:]
+		ahead, bytes = ahead[1:], bytes-f.Bytes
 		err := got.err
 		if err == nil {
 			err = decode(f, got.data, yield)
