@@ -42,7 +42,7 @@ const (
 )
 
 // A thousand components with ten pods each, which kwok plays, on the real API server,
-// scheduler, HPA controller and metrics-server.
+// HPA controller and metrics-server.
 func TestScale(t *testing.T) {
 	c := newCluster(t)
 	if !c.own || os.Getenv("KWOK") == "" {
@@ -50,7 +50,7 @@ func TestScale(t *testing.T) {
 	}
 	r := newRelease(t, c)
 	r.simulateNodes(t)
-	r.kubectl(t, scaleManifest(), "create", "--namespace="+r.namespace, "--filename=-")
+	r.kubectl(t, scaleManifest(scaleDeployment), "create", "--namespace="+r.namespace, "--filename=-")
 	eventually(t, "all pods run", 40*time.Minute, func() error {
 		out, err := r.try(t.Context(), "", "get", "deployments", "--namespace="+r.namespace, "--output=jsonpath={.items[*].status.readyReplicas}")
 		ready := 0
@@ -70,6 +70,8 @@ func TestScale(t *testing.T) {
 		}
 		return err
 	})
+	// Only now, since a thousand HPAs that ask for metrics would slow down the start of the pods.
+	r.kubectl(t, scaleManifest(scaleHPA), "create", "--namespace="+r.namespace, "--filename=-")
 	t.Run("one reading of all pods", func(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestReadOnce$", "-test.v")
 		cmd.Env = append(os.Environ(), readOnce+"="+r.namespace, "KUBECONFIG="+c.kubeconfig)
@@ -150,11 +152,16 @@ func TestReadOnce(t *testing.T) {
 	fmt.Printf("components %d seconds %.2f MiB %.1f\n", components, took.Seconds(), kib/1024)
 }
 
-// scaleManifest is a Deployment and the user's autoscaler for each component.
-func scaleManifest() string {
+// scaleManifest fills a format for each component, with its number, its pods and its node.
+func scaleManifest(format string) string {
 	var b strings.Builder
 	for i := range scaleComponents {
-		fmt.Fprintf(&b, `---
+		fmt.Fprintf(&b, format, i, scalePods, i%scaleNodes)
+	}
+	return b.String()
+}
+
+const scaleDeployment = `---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: c%[1]d}
@@ -167,7 +174,7 @@ spec:
       annotations: {kwok.x-k8s.io/usage-cpu: 70m, kwok.x-k8s.io/usage-memory: 16Mi}
     spec:
       automountServiceAccountToken: false
-      nodeSelector: {type: kwok}
+      nodeName: kwok-%[3]d
       tolerations: [{key: kwok.x-k8s.io/node, operator: Exists}]
       securityContext: {runAsNonRoot: true, runAsUser: 65532, seccompProfile: {type: RuntimeDefault}}
       containers:
@@ -175,7 +182,9 @@ spec:
         image: simulated
         resources: {requests: {cpu: 100m}}
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
----
+`
+
+const scaleHPA = `---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata: {name: c%[1]d}
@@ -184,10 +193,7 @@ spec:
   minReplicas: %[2]d
   maxReplicas: 20
   metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 70}}}]
-`, i, scalePods)
-	}
-	return b.String()
-}
+`
 
 // simulateNodes starts kwok and gives it nodes, until the test ends.
 func (r *release) simulateNodes(t *testing.T) {
