@@ -35,10 +35,10 @@ help: ## list the targets
 		/^[a-z0-9-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 demo: ## show on recorded usage what self-scaling saves, into OUT=selfscale-demo
-	$(GO) run ./cmd/selfscale demo --out $(OUT)
+	$(GO) run ./cmd/selfscale/demo --out $(OUT)
 
 build: ## build all binaries into bin/, kubectl's plugin among them
-	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
+	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ $(dir $(wildcard ./cmd/*/main.go))
 	ln -sf selfscale bin/kubectl-selfscale
 	ln -sf selfscale bin/kubectl_complete-selfscale
 

@@ -140,12 +140,12 @@ var heavy = map[string][]string{
 // linked says which binaries may link a library, however deep the import lies.
 var linked = map[string][]string{
 	"gorgonia.org/gorgonia/": {"cmd/trainer", "cmd/selfscale"},
-	"github.com/minio/":      {"cmd/review", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale"},
-	"k8s.io/client-go/":      {"cmd/collector", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale"},
+	"github.com/minio/":      {"cmd/review", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale", "cmd/selfscale/demo"},
+	"k8s.io/client-go/":      {"cmd/collector", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale", "cmd/selfscale/demo"},
 	// The types of everything, see controller/cluster/clientset: not for the steps and the command line.
 	"k8s.io/client-go/kubernetes/": {"cmd/controller", "cmd/api"},
 	"github.com/argoproj/":         {"cmd/controller", "cmd/api"},
-	"gonum.org/v1/plot/":           {"cmd/selfscale"},
+	"gonum.org/v1/plot/":           {"cmd/selfscale", "cmd/selfscale/demo"},
 	// Who starts runs, and the steps, which belong to the trace of their run.
 	"go.opentelemetry.io/otel/exporters/": {"cmd/api", "cmd/selfscale", "cmd/controller", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/review"},
 }

@@ -22,7 +22,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with: {go-version-file: go.mod}
-      - run: go run ./cmd/selfscale demo
+      - run: go run ./cmd/selfscale/demo
   release-files:
     runs-on: ubuntu-24.04
     steps:

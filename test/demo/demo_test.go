@@ -49,12 +49,12 @@ type summary struct {
 }
 
 func TestDemoKeepsItsPromises(t *testing.T) {
-	bin := filepath.Join(t.TempDir(), "selfscale")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "github.com/self-scaling/self-scaling/cmd/selfscale").CombinedOutput(); err != nil {
+	bin := filepath.Join(t.TempDir(), "demo")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "github.com/self-scaling/self-scaling/cmd/selfscale/demo").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	dir := filepath.Join(t.TempDir(), "out")
-	cmd := exec.CommandContext(t.Context(), bin, "demo", "--out", dir)
+	cmd := exec.CommandContext(t.Context(), bin, "--out", dir)
 	cmd.Env = append(os.Environ(), "GOMAXPROCS="+strconv.Itoa(cores))
 	began := time.Now()
 	out, err := cmd.CombinedOutput()
