@@ -137,7 +137,7 @@ images-twice: ## build the images again, and fail unless they are the same
 # The tests by hand take long, or break what the others need.
 # With VERBOSE=, only what fails is printed, with its message first.
 VERBOSE ?= -v
-E2E := $(GO) test -count=1 -timeout 60m -parallel 6 -tags e2e $(VERBOSE) ./test/e2e
+E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/e2e
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency)
 
 e2e: ## run the tests on a real cluster: KUBECONFIG's, or that of make cluster

@@ -57,10 +57,7 @@ func TestCalendar(t *testing.T) {
 	decided := func(key string) (float64, int) {
 		t.Helper()
 		rest := r.rest(t, token) // an upgrade may have replaced the pod behind the one before
-		started, err := rest.Start(t.Context(), wire.RunRequest{Pipeline: "infer"}, key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		started := startRun(t, rest, "infer", key)
 		run, err := rest.Follow(t.Context(), started.ID, func(*wire.Run) {})
 		if err != nil || !run.Phase.Done() || run.Phase != "Succeeded" {
 			t.Fatalf("run %+v, %v; want it Succeeded", run, err)

@@ -167,6 +167,19 @@ func (r *release) rest(t *testing.T, token string) *client.Client {
 	return c
 }
 
+// startRun starts a run by the REST interface. On a busy node the answer may be 503, so it asks again with the same key.
+func startRun(t *testing.T, rest *client.Client, pipeline, key string) (run *wire.Run) {
+	t.Helper()
+	eventually(t, "a run of "+pipeline+" is started", 3*time.Minute, func() (err error) {
+		run, err = rest.Start(t.Context(), wire.RunRequest{Pipeline: pipeline}, key)
+		if err != nil && schemas.CodeOf(err) != schemas.CodeUnavailable {
+			return fmt.Errorf("%w: %v", errFinal, err)
+		}
+		return err
+	})
+	return run
+}
+
 // killProcess ends the process on this machine that was started as argv. Kubernetes
 // starts it again, on the same volumes.
 func killProcess(t *testing.T, argv ...string) {

@@ -92,10 +92,7 @@ func TestJobsByHand(t *testing.T) {
 	})
 	t.Run("infer by the REST interface, twice with one key", func(t *testing.T) {
 		for range 2 {
-			started, err := rest.Start(t.Context(), wire.RunRequest{Pipeline: "infer"}, "e2e-infer")
-			if err != nil {
-				t.Fatal(err)
-			}
+			started := startRun(t, rest, "infer", "e2e-infer")
 			run, err := rest.Follow(t.Context(), started.ID, func(*wire.Run) {})
 			if err != nil {
 				t.Fatal(err)
@@ -129,10 +126,7 @@ func TestJobsByHand(t *testing.T) {
 		t.Logf("FIGURE plain Jobs, by REST: minReplicas is %s, at the %d %% that the autoscaler wants", floor, utilization)
 	})
 	t.Run("a run is stopped", func(t *testing.T) {
-		started, err := rest.Start(t.Context(), wire.RunRequest{Pipeline: "full"}, "")
-		if err != nil {
-			t.Fatal(err)
-		}
+		started := startRun(t, rest, "full", "e2e-stopped")
 		if _, err := rest.Stop(t.Context(), started.ID); err != nil {
 			t.Fatal(err)
 		}
