@@ -93,6 +93,8 @@ var ours = map[string][]string{
 	"controller/framework": {"autoscaler/framework/..."},
 	"controller/plugins":   {"schemas", "autoscaler/framework/...", "autoscaler/plugins/..."},
 	"controller/replicas":  {"autoscaler/replicas"},
+	// The removal knows the pipelines, to find their runs.
+	"controller/cluster/uninstall": {"schemas", "schemas/v1alpha1", "workflows", "controller/cluster/..."},
 	// The loop's view of a cluster.
 	"controller/cluster/clusterstate": {"schemas", "schemas/v1alpha1", "controller", "controller/cluster/..."},
 	// The inference step on a cluster.

@@ -48,6 +48,20 @@ func TestArgo(t *testing.T) {
 	}) {
 		return
 	}
+	t.Run("a run that Argo postpones is recorded, too", func(t *testing.T) {
+		const limit = "workflows.argoproj.io/parallelism-limit"
+		// A Workflow that is suspended takes the only place in the namespace.
+		r.kubectl(t, "", "label", "namespace", r.namespace, limit+"=1")
+		defer r.kubectl(t, "", "label", "namespace", r.namespace, limit+"-")
+		r.kubectl(t, "apiVersion: argoproj.io/v1alpha1\nkind: Workflow\nmetadata: {name: blocker}\nspec: {entrypoint: main, templates: [{name: main, suspend: {}}]}\n",
+			"create", "--namespace="+r.namespace, "--filename=-")
+		r.ended(t, "blocker", "Running")
+		name := r.argo(t, "submit", "--from=workflowtemplate/"+r.name+"-infer", "--parameter=run-id=infer-1", "--output=name")
+		r.ended(t, name, "Pending")
+		r.argo(t, "resume", "blocker")
+		r.ended(t, name, "Succeeded")
+		recorded(t, s, "infer-1", workflows.Succeeded)
+	})
 	t.Run("resubmit makes nothing anew", func(t *testing.T) {
 		before := manifests(t, s, "train-1")
 		r.ended(t, r.argo(t, "resubmit", first, "--output=name"), "Succeeded")

@@ -142,6 +142,39 @@ func TestRunsThatOthersStartedAreFound(t *testing.T) {
 	}
 }
 
+// Argo gives the labels of a template to no Workflow that had to wait for its turn.
+func TestARunThatArgoPostponedIsFound(t *testing.T) {
+	postponed := func(name, template string) runtime.Object {
+		return stored(t, name, func(w *wfv1.Workflow) {
+			w.Labels = map[string]string{"workflows.argoproj.io/workflow-template": template}
+			w.Spec.WorkflowTemplateRef.Name, w.Status.Phase = template, wfv1.WorkflowPending
+		})
+	}
+	s := submitter(t, io.Discard, postponed("train-late", "self-scaling-train"), postponed("infer-late", "self-scaling-infer"),
+		postponed("of-the-user", "self-scaling-backup"), postponed("of-another-release", "self-scaling-2-train"),
+		stored(t, "train-at-once", func(w *wfv1.Workflow) { w.Labels["workflows.argoproj.io/workflow-template"] = "self-scaling-train" }))
+	for pipeline, want := range map[string][]string{
+		"":      {"train-late", "train-at-once", "infer-late"},
+		"train": {"train-late", "train-at-once"},
+		"cycle": nil,
+	} {
+		runs, err := s.List(t.Context(), workflows.ListOptions{Pipeline: pipeline})
+		var got []string
+		for _, r := range runs {
+			got = append(got, r.ID)
+		}
+		if err != nil || !cmp.Equal(got, want) {
+			t.Errorf("runs of the pipeline %q are %v with error %v, want %v", pipeline, got, err, want)
+		}
+	}
+	if r, err := s.Get(t.Context(), "train-late"); err != nil || r.Phase != workflows.Pending || r.Pipeline != "train" {
+		t.Errorf("Get = %+v, %v, want the pending train", r, err)
+	}
+	if err := s.Stop(t.Context(), "train-late"); err != nil {
+		t.Errorf("Stop: %v", err)
+	}
+}
+
 func TestPhases(t *testing.T) {
 	for _, tt := range []struct {
 		name     string

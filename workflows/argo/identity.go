@@ -28,7 +28,7 @@ func WorkflowName(runID string) string {
 	return workflows.ObjectName(runID, 40)
 }
 
-// pipelineOf returns the name of a Workflow's pipeline, from its label or, until Argo has added that,
+// pipelineOf returns the name of a Workflow's pipeline, from its label or, if Argo has not added that,
 // from the name of its template.
 func pipelineOf(w *wfv1.Workflow) string {
 	if p := w.Labels[LabelPipeline]; p != "" {

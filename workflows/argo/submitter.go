@@ -30,8 +30,8 @@ import (
 // Workflows is the resource of a [Submitter]. It needs the verbs get, list, watch, create and patch.
 var Workflows = schema.GroupVersionResource{Group: "argoproj.io", Version: "v1alpha1", Resource: "workflows"}
 
-// The labels of every Workflow. The chart's WorkflowTemplates set them for Workflows that others
-// start.
+// The labels of a Workflow. The chart's WorkflowTemplates set them for Workflows that others start, but
+// see [workflows.PostponedSelector].
 const (
 	LabelPartOf    = "app.kubernetes.io/part-of"
 	LabelInstance  = "app.kubernetes.io/instance"
@@ -218,29 +218,31 @@ func (s *Submitter) list(ctx context.Context, pipeline string) ([]*wfv1.Workflow
 	if pipeline != "" {
 		set[LabelPipeline] = pipeline
 	}
-	var all []*wfv1.Workflow
-	for o := (metav1.ListOptions{LabelSelector: labels.FormatLabels(set), Limit: page}); ; {
-		list, err := s.client.List(ctx, o)
-		if err != nil {
-			return nil, coded("list Workflows", err)
-		}
-		for i := range list.Items {
-			w, err := decode(&list.Items[i])
+	// In this order, a Workflow that gets its labels meanwhile is not missed.
+	byName := map[string]*wfv1.Workflow{}
+	for _, selector := range []string{workflows.PostponedSelector(s.config.Name, s.config.Pipelines), labels.FormatLabels(set)} {
+		for o := (metav1.ListOptions{LabelSelector: selector, Limit: page}); ; {
+			list, err := s.client.List(ctx, o)
 			if err != nil {
-				s.config.Logger.Warn("Workflow left out", "workflow", list.Items[i].GetName(), "error", err)
-				continue
+				return nil, coded("list Workflows", err)
 			}
-			all = append(all, w)
-		}
-		if o.Continue = list.GetContinue(); o.Continue == "" {
-			break
+			for i := range list.Items {
+				switch w, err := decode(&list.Items[i]); {
+				case err != nil:
+					s.config.Logger.Warn("Workflow left out", "workflow", list.Items[i].GetName(), "error", err)
+				case pipeline == "" || pipelineOf(w) == pipeline:
+					byName[w.Name] = w
+				}
+			}
+			if o.Continue = list.GetContinue(); o.Continue == "" {
+				break
+			}
 		}
 	}
-	slices.SortFunc(all, func(a, b *wfv1.Workflow) int {
+	return slices.SortedFunc(maps.Values(byName), func(a, b *wfv1.Workflow) int {
 		return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time),
 			submitted(b).Compare(submitted(a)), strings.Compare(b.Name, a.Name))
-	})
-	return all, nil
+	}), nil
 }
 
 func submitted(w *wfv1.Workflow) time.Time {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/schemas"
+	pipelines "github.com/self-scaling/self-scaling/workflows"
 )
 
 // Lease returns the name of the Lease by which the controllers of an installation
@@ -96,19 +97,21 @@ func (r *remover) look(ctx context.Context) (there []string, err error) {
 		there = append(there, what+" "+name)
 	}
 	for _, gvr := range runs {
-		errs = append(errs, r.list(ctx, gvr, labels.Set{componentLabel: ofRuns}, func(o *metav1.PartialObjectMetadata) {
+		errs = append(errs, r.list(ctx, gvr, r.selector(labels.Set{componentLabel: ofRuns}), func(o *metav1.PartialObjectMetadata) {
 			see(strings.TrimSuffix(gvr.Resource, "s"), true, gvr, o.Name)
 		}))
 	}
+	errs = append(errs, r.list(ctx, workflows, pipelines.PostponedSelector(r.installation, pipelines.All()), func(o *metav1.PartialObjectMetadata) {
+		see("workflow", true, workflows, o.Name)
+	}))
 	see("lease", true, leases, Lease(r.installation))
-	errs = append(errs, r.list(ctx, cluster.Pods, nil, func(o *metav1.PartialObjectMetadata) {
+	errs = append(errs, r.list(ctx, cluster.Pods, r.selector(nil), func(o *metav1.PartialObjectMetadata) {
 		component := o.Labels[componentLabel]
 		if component == ofHooks { // the pod of this program
 			return
 		}
 		see("pod", component == ofTests, cluster.Pods, o.Name)
-		// Argo adds the labels of the template after it has created a Workflow, so a
-		// Workflow may lack them. Its pods always have them.
+		// A Workflow that was written by hand may have no label at all. Its pods always have ours.
 		for _, owner := range o.OwnerReferences {
 			if component == ofRuns && owner.Kind == "Workflow" && owner.APIVersion == workflows.GroupVersion().String() &&
 				!slices.Contains(there, "workflow "+owner.Name) {
@@ -119,10 +122,14 @@ func (r *remover) look(ctx context.Context) (there []string, err error) {
 	return there, errors.Join(errs...)
 }
 
-// list calls each for every object of the installation with the given labels.
-func (r *remover) list(ctx context.Context, gvr schema.GroupVersionResource, set labels.Set, each func(*metav1.PartialObjectMetadata)) error {
-	set = labels.Merge(set, labels.Set{"app.kubernetes.io/part-of": cluster.FieldManager, "app.kubernetes.io/instance": r.installation})
-	for o := (metav1.ListOptions{LabelSelector: set.String(), Limit: cluster.PageSize}); ; {
+// selector selects the objects of the installation that have the given labels, too.
+func (r *remover) selector(set labels.Set) string {
+	return labels.Merge(set, labels.Set{"app.kubernetes.io/part-of": cluster.FieldManager, "app.kubernetes.io/instance": r.installation}).String()
+}
+
+// list calls each for every object that the label selector selects.
+func (r *remover) list(ctx context.Context, gvr schema.GroupVersionResource, selector string, each func(*metav1.PartialObjectMetadata)) error {
+	for o := (metav1.ListOptions{LabelSelector: selector, Limit: cluster.PageSize}); ; {
 		page, err := r.client.Metadata.Resource(gvr).Namespace(r.namespace).List(ctx, o)
 		if apierrors.IsNotFound(err) { // the cluster has no Argo Workflows
 			return nil

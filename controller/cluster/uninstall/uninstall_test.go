@@ -113,6 +113,20 @@ func TestItIsNotDoneBeforeAllHaveEnded(t *testing.T) {
 	}
 }
 
+// A Workflow that waits for its turn has neither our labels nor pods.
+func TestARunThatArgoPostponedIsRemoved(t *testing.T) {
+	t.Parallel()
+	server := clustertest.New(t, withArgo...)
+	for _, template := range []string{"main-infer", "main-review", "main-backup", "main-2-infer"} {
+		server.Load("argo", fmt.Sprintf("apiVersion: %s\nkind: Workflow\nmetadata: {name: %[2]s-1, namespace: scaling, labels: {workflows.argoproj.io/workflow-template: %[2]s}}\n", workflow, template))
+	}
+	n, err := uninstall.Remove(t.Context(), connect(t, server), "scaling", "main")
+	want := []string{"workflows/scaling/main-2-infer-1", "workflows/scaling/main-backup-1"}
+	if n != 2 || err != nil || !cmp.Equal(all(server), want) {
+		t.Errorf("%d objects removed, error %v, left %v; want 2, none and %v", n, err, all(server), want)
+	}
+}
+
 // The labels of a Workflow are Argo's to set, and can be missing.
 func TestARunWithoutLabelsIsKnownByItsPods(t *testing.T) {
 	t.Parallel()
@@ -163,7 +177,7 @@ func TestACauseOfFailureIsNamed(t *testing.T) {
 			defer cancel()
 			looks := 0
 			server.Fail = func(method, path string) *apierrors.StatusError {
-				if strings.HasSuffix(path, "/workflows") {
+				if strings.HasSuffix(path, "/configmaps") {
 					if looks++; looks == 2 { // its time is up
 						cancel()
 					}
