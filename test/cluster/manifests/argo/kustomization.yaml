@@ -14,6 +14,7 @@ patches:
 - target: {kind: Deployment, name: workflow-controller}
   patch: |
     - {op: add, path: /spec/template/spec/containers/0/imagePullPolicy, value: Never}
+    - {op: add, path: /spec/template/spec/containers/0/resources, value: {requests: {cpu: 50m}}} # its share of a busy node
     - op: replace
       path: /spec/template/spec/containers/0/args
       value: [--executor-image, "localhost/argoexec:test", --executor-image-pull-policy, Never]

@@ -40,6 +40,7 @@ spec:
         - {name: MINIO_ROOT_PASSWORD, valueFrom: {secretKeyRef: {name: minio, key: secretkey}}}
         - {name: HOME, value: /tmp}
         ports: [{name: s3, containerPort: 9000}]
+        resources: {requests: {cpu: 50m}} # its share of a busy node
         readinessProbe: {httpGet: {path: /minio/health/ready, port: s3}, periodSeconds: 2}
         securityContext: *restricted
         volumeMounts: *volumes

@@ -58,6 +58,8 @@ spec:
         image: localhost/coredns:test
         imagePullPolicy: Never
         args: [-conf, /etc/coredns/Corefile]
+        # Without a request, a pod gets almost no time on a busy node, and lookups time out.
+        resources: {requests: {cpu: 50m}}
         livenessProbe: {httpGet: {path: /health, port: 1080}}
         readinessProbe: {httpGet: {path: /ready, port: 1081}, periodSeconds: 2}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
