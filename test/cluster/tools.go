@@ -305,7 +305,8 @@ func (b toolbox) one(ctx context.Context, t tool) error {
 		switch {
 		case t.sources != "":
 			if dir, err = b.moduleDir(ctx, t.sources, t.version); err == nil {
-				err = build(dir)
+				// They share few packages with ours, and compile sooner without inlining.
+				err = build(dir, "-gcflags=all=-dwarf=false -l", "-gcflags=std=-dwarf=false")
 			}
 		case t.module == "":
 			err = run(ctx, command{dir: tmp, env: append(buildEnv, "GOBIN="+tmp), nice: true},
@@ -324,8 +325,8 @@ func (b toolbox) one(ctx context.Context, t tool) error {
 	})
 }
 
-// Programs are built as the tests are, where they have packages in common.
-var buildEnv = []string{"CGO_ENABLED=0", "GOFLAGS=-buildvcs=false -gcflags=all=-dwarf=false"}
+// Programs are built as .ci/run builds the tests, with which they have packages in common.
+var buildEnv = []string{"CGO_ENABLED=0", "GOFLAGS=-buildvcs=false -gcflags=all=-dwarf=false '-toolexec=env GOGC=off GOMEMLIMIT=1500MiB'"}
 
 // vendorArgo lays Argo's sources out where they can be completed: its module has a
 // symbolic link, which module archives leave out, and embeds a web page that is
