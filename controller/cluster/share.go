@@ -7,6 +7,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/lru"
+
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 )
 
 // This file keeps only one copy of what many objects of a cluster have in common. Nobody may change it.
@@ -30,29 +32,17 @@ func share(parent map[string]any, name string) {
 // Share makes an autoscaler share what is the same in most of them, which is over half of each. Its
 // conditions keep only their type and status. Nobody may change it afterwards.
 func Share(o *unstructured.Unstructured) {
-	for _, entry := range mapsAt(o, "metadata", "managedFields") {
+	for _, entry := range loan.MapsAt[map[string]any](o, "metadata", "managedFields") {
 		share(entry, "fieldsV1")
 	}
 	spec, _ := o.Object["spec"].(map[string]any)
 	share(spec, MetricsField)
 	share(spec, BehaviorField)
-	for _, condition := range mapsAt(o, "status", "conditions") {
+	for _, condition := range loan.MapsAt[map[string]any](o, "status", "conditions") {
 		maps.DeleteFunc(condition, func(name string, _ any) bool { return name != "type" && name != "status" })
 	}
 	status, _ := o.Object["status"].(map[string]any)
 	share(status, "conditions")
-}
-
-// mapsAt returns the maps in a list, and no copies.
-func mapsAt(o *unstructured.Unstructured, path ...string) (out []map[string]any) {
-	field, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
-	list, _ := field.([]any)
-	for _, x := range list {
-		if m, ok := x.(map[string]any); ok {
-			out = append(out, m)
-		}
-	}
-	return out
 }
 
 // shareWith takes what is equal from another pod of the same owner.

@@ -19,7 +19,6 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
 // renewal is the shortest duration of a watch. The longest is twice as long.
@@ -48,14 +47,13 @@ var (
 	_ cache.ResourceVersionUpdater = (*table[int])(nil)
 )
 
-func newTable[T any](client *cluster.Client, resource schema.GroupVersionResource, namespace string, opts Options, keep func(*unstructured.Unstructured) T, same func(a, b T) bool) *table[T] {
+// lister lists the objects of a resource in a namespace.
+type lister func(context.Context, schema.GroupVersionResource, string, metav1.ListOptions) (*unstructured.UnstructuredList, error)
+
+func newTable[T any](client *cluster.Client, objects lister, resource schema.GroupVersionResource, namespace string, opts Options, keep func(*unstructured.Unstructured) T, same func(a, b T) bool) *table[T] {
 	name := resource.Resource
 	if namespace != "" {
 		name += " in " + namespace
-	}
-	objects := client.SharedObjects
-	if resource == v1alpha1.GroupVersionResource { // whose conditions are compared as a whole
-		objects = client.Objects
 	}
 	list := func(ctx context.Context, opts metav1.ListOptions) (*unstructured.UnstructuredList, error) {
 		return objects(ctx, resource, namespace, opts)

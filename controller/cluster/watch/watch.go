@@ -71,12 +71,12 @@ func New(client *cluster.Client, opts Options) *Cache {
 	c := &Cache{log: opts.Log, autoscalers: map[schema.GroupVersionResource][]*table[*unstructured.Unstructured]{}}
 	for _, namespace := range opts.Namespaces {
 		for _, resource := range []schema.GroupVersionResource{cluster.HPAResource, cluster.ScaledObjectResource, cluster.VPAResource} {
-			t := newTable(client, resource, namespace, opts, trim, sameAutoscaler)
+			t := newTable(client, client.SharedObjects, resource, namespace, opts, trim, sameAutoscaler)
 			t.optional = resource != cluster.HPAResource
 			c.autoscalers[resource] = append(c.autoscalers[resource], t)
 			c.all = append(c.all, t)
 		}
-		t := newTable(client, v1alpha1.GroupVersionResource, namespace, opts, decode, samePolicy)
+		t := newTable(client, client.Objects, v1alpha1.GroupVersionResource, namespace, opts, decode, samePolicy)
 		c.policies = append(c.policies, t)
 		c.all = append(c.all, t)
 	}

@@ -20,12 +20,17 @@ const Manager = "self-scaling"
 type entry map[string]any
 
 func entries(o *unstructured.Unstructured) []entry {
-	field, _, _ := unstructured.NestedFieldNoCopy(o.Object, "metadata", "managedFields")
+	return MapsAt[entry](o, "metadata", "managedFields")
+}
+
+// MapsAt returns the maps in a list of an object, and no copies.
+func MapsAt[M ~map[string]any](o *unstructured.Unstructured, path ...string) []M {
+	field, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
 	list, _ := field.([]any)
-	out := make([]entry, 0, len(list))
+	out := make([]M, 0, len(list))
 	for _, x := range list {
-		if e, ok := x.(map[string]any); ok {
-			out = append(out, e)
+		if m, ok := x.(map[string]any); ok {
+			out = append(out, m)
 		}
 	}
 	return out
