@@ -42,10 +42,7 @@ const reportBytes = 448 << 20
 func commands() cli.Commands {
 	version := command.Version(version)
 	return cli.Commands{
-		Demo: func(ctx context.Context, o cli.DemoOptions, c cli.Console) error {
-			memory.Within(ctx, reportBytes)
-			return report.Demo(ctx, o, c)
-		},
+		Demo: report.Demo,
 		Report: func(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 			memory.Within(ctx, reportBytes)
 			memory.Ample()
