@@ -76,6 +76,7 @@ func New(client *cluster.Client, opts Options) *Cache {
 			c.autoscalers[resource] = append(c.autoscalers[resource], t)
 			c.all = append(c.all, t)
 		}
+		// Policies share nothing, because their conditions are compared as a whole.
 		t := newTable(client, client.Objects, v1alpha1.GroupVersionResource, namespace, opts, decode, samePolicy)
 		c.policies = append(c.policies, t)
 		c.all = append(c.all, t)
