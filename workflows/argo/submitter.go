@@ -211,8 +211,7 @@ func (s *Submitter) List(ctx context.Context, o workflows.ListOptions) ([]workfl
 // page is the number of Workflows in one response of the API server.
 const page = 100
 
-// list returns the Workflows of a pipeline, or of all pipelines, the newest first. It leaves out
-// Workflows that do not fit their type, and logs them.
+// list returns the Workflows of a pipeline, or of all pipelines, the newest first.
 func (s *Submitter) list(ctx context.Context, pipeline string) ([]*wfv1.Workflow, error) {
 	set := labels.Set{LabelPartOf: partOf, LabelInstance: s.config.Name}
 	if pipeline != "" {
@@ -221,21 +220,13 @@ func (s *Submitter) list(ctx context.Context, pipeline string) ([]*wfv1.Workflow
 	// In this order, a Workflow that gets its labels meanwhile is not missed.
 	byName := map[string]*wfv1.Workflow{}
 	for _, selector := range []string{workflows.PostponedSelector(s.config.Name, s.config.Pipelines), labels.FormatLabels(set)} {
-		for o := (metav1.ListOptions{LabelSelector: selector, Limit: page}); ; {
-			list, err := s.client.List(ctx, o)
-			if err != nil {
-				return nil, coded("list Workflows", err)
-			}
-			for i := range list.Items {
-				switch w, err := decode(&list.Items[i]); {
-				case err != nil:
-					s.config.Logger.Warn("Workflow left out", "workflow", list.Items[i].GetName(), "error", err)
-				case pipeline == "" || pipelineOf(w) == pipeline:
-					byName[w.Name] = w
-				}
-			}
-			if o.Continue = list.GetContinue(); o.Continue == "" {
-				break
+		found, err := s.selected(ctx, selector)
+		if err != nil {
+			return nil, err
+		}
+		for _, w := range found {
+			if pipeline == "" || pipelineOf(w) == pipeline {
+				byName[w.Name] = w
 			}
 		}
 	}
@@ -243,6 +234,29 @@ func (s *Submitter) list(ctx context.Context, pipeline string) ([]*wfv1.Workflow
 		return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time),
 			submitted(b).Compare(submitted(a)), strings.Compare(b.Name, a.Name))
 	}), nil
+}
+
+// selected returns the Workflows of a label selector. It leaves out those that do not fit their type,
+// and logs them.
+func (s *Submitter) selected(ctx context.Context, selector string) ([]*wfv1.Workflow, error) {
+	var all []*wfv1.Workflow
+	for o := (metav1.ListOptions{LabelSelector: selector, Limit: page}); ; {
+		list, err := s.client.List(ctx, o)
+		if err != nil {
+			return nil, coded("list Workflows", err)
+		}
+		for i := range list.Items {
+			w, err := decode(&list.Items[i])
+			if err != nil {
+				s.config.Logger.Warn("Workflow left out", "workflow", list.Items[i].GetName(), "error", err)
+				continue
+			}
+			all = append(all, w)
+		}
+		if o.Continue = list.GetContinue(); o.Continue == "" {
+			return all, nil
+		}
+	}
 }
 
 func submitted(w *wfv1.Workflow) time.Time {
