@@ -12,10 +12,13 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
+// standard parses PromQL without the experimental syntax, which a server accepts only on request.
+var standard = parser.NewParser(parser.Options{})
+
 // Shape returns the metrics that a query reads, and whether it counts events: it has only rates of
 // counters, and neither a quotient nor a quantile of them. It reports false if it is no PromQL.
 func Shape(query string) (metrics []string, counts, ok bool) {
-	expr, err := parser.ParseExpr(query)
+	expr, err := standard.ParseExpr(query)
 	if err != nil {
 		return nil, false, false
 	}
@@ -58,7 +61,7 @@ const (
 // Confine returns a query that reads only the series with the labels that within returns for each
 // metric. It refuses one whose cost has no bound.
 func Confine(query string, within func(metric string) (map[string]string, error)) (string, error) {
-	expr, err := parser.ParseExpr(query)
+	expr, err := standard.ParseExpr(query)
 	if err != nil {
 		return "", fmt.Errorf("must be PromQL: %w", err)
 	}
