@@ -5,8 +5,9 @@
 //	go run ./test/cluster up      # a Ready cluster
 //	eval "$(go run ./test/cluster env)"  # KUBECONFIG, and kubectl, helm and argo in the PATH
 //	go run ./test/cluster images  # build the project's images anew and import them
-//	go run ./test/cluster build   # build the cluster's programs and nothing else
-//	go run ./test/cluster path    # the same, and print their folders for the PATH
+//	go run ./test/cluster build   # get the cluster's programs and nothing else
+//	go run ./test/cluster path    # get an API server and its clients, and print their folders for the PATH
+//	go run ./test/cluster path minio keda  # the same for the programs that are named
 //	go run ./test/cluster reproduce  # build the images again and compare
 //	go run ./test/cluster kwok    # build what simulates nodes, and print its path
 //	go run ./test/cluster keda    # add KEDA, with its metrics server and webhook
@@ -16,10 +17,12 @@
 //	go run ./test/cluster node    # start what does not run of the node
 //	go run ./test/cluster down    # stop everything and remove it, but for the cache
 //
-// up can be repeated, and then starts what is missing. The programs are built from Go
-// modules, once per version, into the user's cache folder, which takes about half an
-// hour of two processors. Where micromamba is installed, Kubernetes comes from
-// conda-forge instead. The node has a network namespace of its own; the machine
+// up can be repeated, and then starts what is missing. The programs are kept in the
+// user's cache folder. Kubernetes, Helm, MinIO and CoreDNS come from conda-forge where
+// micromamba is installed, and etcd comes from Debian. Argo, KEDA and metrics-server are
+// built from their Go modules, and so is every program whose package cannot be had.
+//
+// The node has a network namespace of its own; the machine
 // reaches its pods and services by their addresses.
 //
 // $ARGO chooses the version of Argo Workflows. MinIO is at minio.argo:9000, which is
@@ -53,8 +56,8 @@ func main() {
 }
 
 func runCommand(ctx context.Context, args []string) error {
-	if len(args) == 0 || len(args) != map[bool]int{true: 2, false: 1}[args[0] == "kill"] {
-		return errors.New("usage: cluster up|images|reproduce|build|path|kwok|keda|model|prometheus|kill DAEMON|node|down|env|kubeconfig|explain")
+	if len(args) == 0 || args[0] != "path" && len(args) != map[bool]int{true: 2, false: 1}[args[0] == "kill"] {
+		return errors.New("usage: cluster up|images|reproduce|build|path [PROGRAM...]|kwok|keda|model|prometheus|kill DAEMON|node|down|env|kubeconfig|explain")
 	}
 	c, err := newCluster(os.Getenv("ARGO"))
 	if err != nil {
@@ -68,15 +71,7 @@ func runCommand(ctx context.Context, args []string) error {
 	case "build":
 		return c.box.build(ctx, tools(c.argo))
 	case "path":
-		if err := c.box.build(ctx, tools(c.argo)); err != nil {
-			return err
-		}
-		var path []string
-		for _, t := range tools(c.argo) {
-			path = append(path, filepath.Dir(c.box.path(t)))
-		}
-		_, err := fmt.Println(strings.Join(path, string(os.PathListSeparator)))
-		return err
+		return c.printPath(ctx, args[1:])
 	case "reproduce":
 		return c.reproduce(ctx)
 	case "kwok":
@@ -121,7 +116,7 @@ type cluster struct {
 	// storage is the folder of buildah's images and layers, below dir.
 	storage string
 	box     toolbox
-	paths   map[string]string // of the tools
+	tools   map[string]tool // by name
 	log     func(format string, args ...any)
 }
 
@@ -146,18 +141,38 @@ func newCluster(argo string) (*cluster, error) {
 	}
 	c := &cluster{
 		source: filepath.Dir(strings.TrimSpace(string(mod))), argo: argo, log: log,
-		dir: filepath.Join(cache, "self-scaling", "cluster"), storage: "buildah", paths: map[string]string{},
+		dir: filepath.Join(cache, "self-scaling", "cluster"), storage: "buildah", tools: map[string]tool{},
 	}
 	c.box = toolbox{filepath.Join(cache, "self-scaling", "bin"), filepath.Join(c.source, "test", "cluster", "tools"), log}
 	for _, t := range tools(argo) {
-		c.paths[t.name] = c.box.path(t)
+		c.tools[t.name] = t
 	}
 	return c, nil
 }
 
 func (c *cluster) file(name string) string { return filepath.Join(c.dir, name) }
-func (c *cluster) tool(name string) string { return c.paths[name] }
+func (c *cluster) tool(name string) string { return c.box.path(c.tools[name]) }
 func (c *cluster) kubeconfig() string      { return c.file("pki/admin.kubeconfig") }
+
+// printPath gets the programs with these names, and prints their folders as a PATH.
+func (c *cluster) printPath(ctx context.Context, names []string) error {
+	if len(names) == 0 {
+		names = withoutNode
+	}
+	wanted, err := named(c.argo, names)
+	if err != nil {
+		return err
+	}
+	if err := c.box.build(ctx, wanted); err != nil {
+		return err
+	}
+	var folders []string
+	for _, t := range wanted {
+		folders = append(folders, filepath.Dir(c.box.path(t)))
+	}
+	_, err = fmt.Println(strings.Join(folders, string(os.PathListSeparator)))
+	return err
+}
 
 // write writes files below the cluster's folder. One that has its content already is
 // not touched: kube-proxy ends when its configuration is written.

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -24,7 +23,7 @@ const (
 	etcdVersion          = "v3.6.4" // as tools/kubernetes/go.mod requires it
 	metricsServerVersion = "v0.8.0" // as tools/kubernetes/go.mod requires it
 	metricsServerPackage = "sigs.k8s.io/metrics-server/cmd/metrics-server"
-	// The same server that test/minio runs.
+	// MinIO's last version. The module proxy has its releases only by the names of their commits.
 	minioVersion   = "v0.0.0-20260212201848-7aac2a2c5b7c"
 	minioPackage   = "github.com/minio/minio"
 	helmVersion    = "v3.18.6" // as test/chart/go.mod requires it, which renders with it
@@ -39,6 +38,8 @@ const (
 	modelModule    = "github.com/llm-d/llm-d-inference-sim"
 	helm4Version   = "v4.2.0"
 	helm4Module    = "helm.sh/helm/v4"
+	versityVersion = "v1.8.0"
+	versityPackage = "github.com/versity/versitygw/cmd/versitygw"
 )
 
 // A tool is a binary that is built or installed once per version and kept in the cache.
@@ -48,10 +49,9 @@ type tool struct {
 	module        string // folder of the module that pins it, as seen from tools; "": none, it is built as pkg@version
 	sources       string // the module that is built with its own replacements, instead
 	ldflags       string
-	// forge is the package of conda-forge that has this program in this version. It is
-	// installed where there is micromamba, which takes seconds instead of minutes. Such a
-	// program runs on this machine only, because it may need the machine's libraries.
-	forge string
+	// prebuilt is installed instead where it can be had, which takes seconds instead of minutes.
+	prebuilt prebuilt
+	inImage  bool // it runs in an image that has no libraries, so it must be linked statically
 }
 
 func (t tool) folder() string { return t.name + "-" + t.version }
@@ -63,7 +63,17 @@ type toolbox struct {
 	log    func(format string, args ...any)
 }
 
-func (b toolbox) path(t tool) string { return filepath.Join(b.dir, t.folder(), t.name) }
+// path returns where a tool is kept: the prebuilt program if that is installed, or else the one
+// from the sources.
+func (b toolbox) path(t tool) string {
+	if t.prebuilt.pkg != "" {
+		path := b.prebuiltPath(t)
+		if _, err := os.Stat(path); err == nil {
+			return path
+		}
+	}
+	return filepath.Join(b.dir, t.folder(), t.name)
+}
 
 // tools lists what a cluster with this version of Argo needs.
 func tools(argo string) []tool {
@@ -73,27 +83,52 @@ func tools(argo string) []tool {
 		{"kubectl", "client"}, {"kube-apiserver", "server"}, {"kube-controller-manager", "server"},
 		{"kube-scheduler", "server"}, {"kubelet", "node"}, {"kube-proxy", "node"},
 	} {
-		name, forge := program[0], "kubernetes-"+program[1]
-		all = append(all, tool{name: name, version: kubernetesVersion, pkg: "k8s.io/kubernetes/cmd/" + name, module: "kubernetes", ldflags: stamp, forge: forge})
+		name, packaged := program[0], conda("kubernetes-"+program[1], kubernetesVersion, program[0])
+		all = append(all, tool{name: name, version: kubernetesVersion, pkg: "k8s.io/kubernetes/cmd/" + name, module: "kubernetes", ldflags: stamp, prebuilt: packaged})
 	}
-	all = append(all, tool{name: "etcd", version: etcdVersion, pkg: "go.etcd.io/etcd/server/v3", module: "kubernetes"})
+	all = append(all, tool{name: "etcd", version: etcdVersion, pkg: "go.etcd.io/etcd/server/v3", module: "kubernetes", prebuilt: debianEtcd})
 	module := argoModule(argo)
 	for _, name := range []string{"argo", "argoexec", "workflow-controller"} {
-		all = append(all, tool{name: name, version: argo, pkg: module + "/cmd/" + name, module: "argo-" + argoMajor(argo), ldflags: "-X " + module + ".version=" + argo})
+		all = append(all, tool{name: name, version: argo, pkg: module + "/cmd/" + name, module: "argo-" + argoMajor(argo), ldflags: "-X " + module + ".version=" + argo, inImage: true})
 	}
 	return append(all,
-		tool{name: "metrics-server", version: metricsServerVersion, pkg: metricsServerPackage, module: "kubernetes"},
-		tool{name: "minio", version: minioVersion, pkg: minioPackage},
-		tool{name: "coredns", version: corednsVersion, pkg: corednsPackage, module: "coredns"},
-		tool{name: "helm", version: helmVersion, pkg: helmPackage, module: "../../chart", ldflags: "-X helm.sh/helm/v3/internal/version.version=" + helmVersion},
-		tool{name: "helm4", version: helm4Version, pkg: "./cmd/helm", sources: helm4Module, forge: "kubernetes-helm"})
+		tool{name: "metrics-server", version: metricsServerVersion, pkg: metricsServerPackage, module: "kubernetes", inImage: true},
+		tool{name: "minio", version: minioVersion, pkg: minioPackage, prebuilt: conda("minio-server", "v2025.01.20", "minio"), inImage: true},
+		tool{name: "coredns", version: corednsVersion, pkg: corednsPackage, module: "coredns", prebuilt: conda("coredns", "v1.8.4", "coredns"), inImage: true},
+		tool{name: "helm", version: helmVersion, pkg: helmPackage, module: "../../chart", ldflags: "-X helm.sh/helm/v3/internal/version.version=" + helmVersion,
+			prebuilt: conda("kubernetes-helm", "v3.19.0", "helm")},
+		tool{name: "helm4", version: helm4Version, pkg: "./cmd/helm", sources: helm4Module, prebuilt: conda("kubernetes-helm", helm4Version, "helm")})
 }
+
+// named returns the tools with these names, of the cluster's own and those that only some tests need.
+func named(argo string, names []string) ([]tool, error) {
+	all := slices.Concat(tools(argo), kedaPrograms, []tool{simulator, modelServer, versityGateway})
+	var found []tool
+	for _, name := range names {
+		i := slices.IndexFunc(all, func(t tool) bool { return t.name == name })
+		if i < 0 {
+			var known []string
+			for _, t := range all {
+				known = append(known, t.name)
+			}
+			return nil, fmt.Errorf("unknown program %q: choose from %s", name, strings.Join(known, ", "))
+		}
+		found = append(found, all[i])
+	}
+	return found, nil
+}
+
+// withoutNode are the programs of the tests that start an API server, but no node.
+var withoutNode = []string{"etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "helm", "helm4"}
+
+// versityGateway is the S3 server of compose.yaml.
+var versityGateway = tool{name: "versitygw", version: versityVersion, pkg: versityPackage}
 
 // kedaPrograms are KEDA's operator, its metrics server and its webhook.
 var kedaPrograms = []tool{
-	{name: "keda", version: kedaVersion, pkg: "./cmd/operator", sources: kedaModule},
-	{name: "keda-adapter", version: kedaVersion, pkg: "./cmd/adapter", sources: kedaModule},
-	{name: "keda-admission-webhooks", version: kedaVersion, pkg: "./cmd/webhooks", sources: kedaModule},
+	{name: "keda", version: kedaVersion, pkg: "./cmd/operator", sources: kedaModule, inImage: true},
+	{name: "keda-adapter", version: kedaVersion, pkg: "./cmd/adapter", sources: kedaModule, inImage: true},
+	{name: "keda-admission-webhooks", version: kedaVersion, pkg: "./cmd/webhooks", sources: kedaModule, inImage: true},
 }
 
 // simulator is built only for the tests of scale: it plays the nodes of a large
@@ -101,14 +136,14 @@ var kedaPrograms = []tool{
 var simulator = tool{name: "kwok", version: kwokVersion, pkg: kwokPackage}
 
 // modelServer is built only for the test of queues: it plays vLLM without a GPU.
-var modelServer = tool{name: "llm-d-inference-sim", version: modelVersion, pkg: "./cmd/llm-d-inference-sim", sources: modelModule}
+var modelServer = tool{name: "llm-d-inference-sim", version: modelVersion, pkg: "./cmd/llm-d-inference-sim", sources: modelModule, inImage: true}
 
 func argoMajor(version string) string { major, _, _ := strings.Cut(version, "."); return major }
 func argoModule(version string) string {
 	return "github.com/argoproj/argo-workflows/" + argoMajor(version)
 }
 
-// build gets the tools that the cache does not hold yet, from conda-forge or else from
+// build gets the tools that the cache does not hold yet, prebuilt or else from
 // their sources: those of one module one after the other, since they share most
 // packages, and two modules at a time, so that one is compiled while the other is
 // downloaded or linked. A binary is moved to its place whole, so that an interrupted
@@ -139,7 +174,7 @@ func (b toolbox) build(ctx context.Context, all []tool) error {
 	if now.total == 0 {
 		return nil
 	}
-	b.log("building %d programs from their sources, once for this machine. That takes up to half an hour of two processors", now.total)
+	b.log("building %d programs from their sources, once for this machine. Each takes up to several minutes", now.total)
 	defer now.report(b.log, reportEvery)()
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(2)
@@ -164,47 +199,13 @@ func (b toolbox) missing(all []tool) ([]tool, error) {
 	var missing []tool
 	for _, t := range all {
 		switch static, err := isStatic(b.path(t)); {
-		case errors.Is(err, fs.ErrNotExist), err == nil && !static && t.forge == "":
+		case errors.Is(err, fs.ErrNotExist), err == nil && !static && t.inImage:
 			missing = append(missing, t)
 		case err != nil:
 			return nil, err
 		}
 	}
 	return missing, nil
-}
-
-// install installs what conda-forge has of these tools, where there is micromamba. What
-// it cannot install is still missing afterwards.
-func (b toolbox) install(ctx context.Context, all []tool) {
-	var packages []string
-	for _, t := range all {
-		if wanted := t.forge + "=" + strings.TrimPrefix(t.version, "v"); t.forge != "" && !slices.Contains(packages, wanted) {
-			packages = append(packages, wanted)
-		}
-	}
-	micromamba, err := exec.LookPath("micromamba")
-	if err != nil || len(packages) == 0 {
-		return
-	}
-	b.log("installing %s from conda-forge", strings.Join(packages, ", "))
-	err = b.aside(func(tmp string) error {
-		args := append([]string{"create", "--yes", "--quiet", "--prefix", tmp, "--channel", "conda-forge"}, packages...)
-		if err := run(ctx, command{}, micromamba, args...); err != nil {
-			return err
-		}
-		for _, t := range all {
-			if t.forge == "" {
-				continue
-			}
-			if err := b.keep(t, filepath.Join(tmp, "bin", path.Base(t.pkg))); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		b.log("conda-forge's packages cannot be had, so the programs are built: %v", err)
-	}
 }
 
 // aside works in a folder of the cache that is gone afterwards.
@@ -221,11 +222,11 @@ func (b toolbox) aside(work func(tmp string) error) error {
 }
 
 // keep moves a program to its place.
-func (b toolbox) keep(t tool, program string) error {
-	if err := os.MkdirAll(filepath.Dir(b.path(t)), 0o755); err != nil {
+func keep(program, place string) error {
+	if err := os.MkdirAll(filepath.Dir(place), 0o755); err != nil {
 		return err
 	}
-	return os.Rename(program, b.path(t))
+	return os.Rename(program, place)
 }
 
 // reportEvery is the time between two reports of what is being built. The first program of a
@@ -321,7 +322,7 @@ func (b toolbox) one(ctx context.Context, t tool) error {
 		if err != nil {
 			return err
 		}
-		return b.keep(t, program)
+		return keep(program, filepath.Join(b.dir, t.folder(), t.name))
 	})
 }
 

@@ -1,5 +1,5 @@
-// Package minio tests the store on a real MinIO server. The test builds the server,
-// starts it on the loopback address and stops it:
+// Package minio tests the store on a real MinIO server. The test starts the server
+// on the loopback address and stops it:
 //
 //	go test -count=1 -tags minio ./test/minio
 //	go test -count=1 -tags minio ./test/minio -args -server versitygw
@@ -9,7 +9,6 @@
 // other object in the same folder is deleted (HTTP status 409, ExistingObjectIsDirectory).
 // The store then repeats the write.
 //
-// The first time this builds the server from its Go module, which takes a few
-// minutes of two processors, and keeps the binary in the user's cache folder.
+// The program test/cluster provides both servers, and keeps them in the user's cache folder.
 // MinIO is under the AGPL: it is run, and never linked.
 package minio

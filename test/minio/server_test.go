@@ -13,8 +13,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -23,10 +23,9 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// program is a server that can be built from its Go module.
+// program is an S3 server.
 type program struct {
-	module, version string
-	ready           string // path that answers 200 once the server serves
+	ready string // path that answers 200 once the server serves
 	// command returns the arguments and the environment of a server.
 	command func(*testing.T, *server) (args, env []string)
 }
@@ -34,9 +33,6 @@ type program struct {
 // programs are the servers by their names.
 var programs = map[string]program{
 	"minio": {
-		// The server's last version. Its releases cannot be had through the module
-		// proxy by their names, only by the commit's.
-		module: "github.com/minio/minio", version: "v0.0.0-20260212201848-7aac2a2c5b7c",
 		ready: "/minio/health/ready",
 		command: func(t *testing.T, s *server) (args, env []string) {
 			return []string{"server", "--quiet", "--address", s.address, "--console-address", freeAddress(t), s.data},
@@ -44,7 +40,6 @@ var programs = map[string]program{
 		},
 	},
 	"versitygw": {
-		module: "github.com/versity/versitygw/cmd/versitygw", version: "v1.8.0",
 		ready: "/health",
 		command: func(t *testing.T, s *server) (args, env []string) {
 			// Without a folder of accounts, it answers an unknown access key with
@@ -55,48 +50,17 @@ var programs = map[string]program{
 	},
 }
 
-// binary returns the path of the program's binary, and builds it where the cache
-// has none.
-func (p program) binary(t *testing.T, name string) string {
+// binary returns the path of a server's program. The test cluster's toolbox installs or builds it.
+func binary(t *testing.T, name string) string {
 	t.Helper()
-	cache, err := os.UserCacheDir()
+	var log bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), "go", "run", "../cluster", "path", name)
+	cmd.Stderr = &log
+	folder, err := cmd.Output()
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("getting %s: %v: %s", name, err, &log)
 	}
-	dir := filepath.Join(cache, "self-scaling", "bin", name+"-"+p.version)
-	path := filepath.Join(dir, name)
-	if _, err := os.Stat(path); err == nil {
-		return path
-	}
-	t.Logf("building %s %s into %s", name, p.version, dir)
-	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	// Built beside its place, and moved there whole.
-	tmp, err := os.MkdirTemp(filepath.Dir(dir), "build-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer os.RemoveAll(tmp)
-	args := []string{"go", "install", p.module + "@" + p.version}
-	if nice, err := exec.LookPath("nice"); err == nil {
-		args = append([]string{nice, "-n", "15"}, args...)
-	}
-	cmd := exec.Command(args[0], args[1:]...)
-	// Outside our module; static, so that the test cluster can run it in a pod; as the
-	// tests of .ci/run are built, so that what they have in common is compiled once.
-	cmd.Dir = tmp
-	cmd.Env = append(os.Environ(), "GOBIN="+tmp, "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH, "CGO_ENABLED=0", "GOFLAGS=-trimpath -gcflags=all=-dwarf=false -ldflags=-w")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("building %s: %v: %s", name, err, out)
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Rename(filepath.Join(tmp, name), path); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return filepath.Join(strings.TrimSpace(string(folder)), name)
 }
 
 // server is a running program.
@@ -117,7 +81,7 @@ func newServer(t *testing.T, name string) *server {
 	if !ok {
 		t.Fatalf("server must be one of %q, but is %q", slices.Sorted(maps.Keys(programs)), name)
 	}
-	s := &server{program: p, name: name, path: p.binary(t, name), data: t.TempDir(), address: freeAddress(t), user: rand.Text(), password: rand.Text()}
+	s := &server{program: p, name: name, path: binary(t, name), data: t.TempDir(), address: freeAddress(t), user: rand.Text(), password: rand.Text()}
 	s.start(t)
 	t.Cleanup(func() {
 		s.stop(syscall.SIGTERM)
