@@ -156,6 +156,7 @@ var linked = map[string][]string{
 type pkg struct {
 	ImportPath string
 	Name       string
+	GoFiles    []string
 	Imports    []string
 	Deps       []string
 	Standard   bool
@@ -165,6 +166,52 @@ func TestImportsPointOneWay(t *testing.T) {
 	for _, v := range violations(list(t)) {
 		t.Error(v)
 	}
+}
+
+func TestImportsFromOutsideReachOnlyListedPackages(t *testing.T) {
+	text, err := os.ReadFile(importableList)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range unlisted(list(t), strings.Split(string(text), "\n")) {
+		t.Errorf("other programs could import the new package %s, and could then rely on it for ever: "+
+			"move it below a folder named internal, or add it to schemas/%s if it is meant for them", name, importableList)
+	}
+}
+
+func TestImportsFromOutsideAreFound(t *testing.T) {
+	files := []string{"a.go"}
+	pkgs := []pkg{
+		{ImportPath: module + "/forecast", Name: "forecast", GoFiles: files},
+		{ImportPath: module + "/forecast/new", Name: "new", GoFiles: files},
+		{ImportPath: module + "/forecast/internals", Name: "internals", GoFiles: files},
+		{ImportPath: module + "/forecast/internal/new", Name: "new", GoFiles: files},
+		{ImportPath: module + "/internal", Name: "internal", GoFiles: files},
+		{ImportPath: module + "/forecast/generate", Name: "main", GoFiles: files},
+		{ImportPath: module + "/forecast/onlytests", Name: "onlytests"},
+		{ImportPath: module + "/test/new", Name: "new", GoFiles: files},
+	}
+	want := []string{"forecast/new", "forecast/internals"}
+	if diff := cmp.Diff(want, unlisted(pkgs, []string{"forecast"})); diff != "" {
+		t.Errorf("new importable packages (-want +got):\n%s", diff)
+	}
+}
+
+const importableList = "testdata/importable.txt"
+
+// unlisted returns the packages that another module can import and that are not on the list.
+// The folder test holds suites, for which no release makes a promise.
+func unlisted(pkgs []pkg, listed []string) []string {
+	var found []string
+	for _, p := range pkgs {
+		name := strings.TrimPrefix(p.ImportPath, module+"/")
+		folders := strings.Split(name, "/")
+		private := p.Name == "main" || len(p.GoFiles) == 0 || folders[0] == "test" || slices.Contains(folders, "internal")
+		if !private && !slices.Contains(listed, name) {
+			found = append(found, name)
+		}
+	}
+	return found
 }
 
 func TestImagesAreBuiltOfTheWholeHouse(t *testing.T) {
@@ -320,7 +367,7 @@ func list(t *testing.T) []pkg {
 	if _, err := exec.LookPath("go"); err != nil {
 		t.Skip("the go command is not there to list packages")
 	}
-	cmd := exec.CommandContext(t.Context(), "go", "list", "-e", "-json=ImportPath,Name,Imports,Deps,Standard", module+"/...")
+	cmd := exec.CommandContext(t.Context(), "go", "list", "-e", "-json=ImportPath,Name,GoFiles,Imports,Deps,Standard", module+"/...")
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
