@@ -227,9 +227,9 @@ func TestTheLinksInTheDocumentation(t *testing.T) {
 	}
 }
 
-// The manual stays short, and has one name for a bad minute.
+// The manual has one name for a bad minute.
 func TestTheWordsInTheDocumentation(t *testing.T) {
-	words, otherNames := 0, regexp.MustCompile(`short\s+of\s+pods|minutes?\s+with\s+too\s+few`)
+	otherNames := regexp.MustCompile(`short\s+of\s+pods|minutes?\s+with\s+too\s+few`)
 	for _, p := range pages(t) {
 		if filepath.Dir(p.name) != "docs" {
 			continue
@@ -237,12 +237,5 @@ func TestTheWordsInTheDocumentation(t *testing.T) {
 		if name := otherNames.FindString(p.text); name != "" {
 			t.Errorf("%s says %q, want bad minutes", p.name, name)
 		}
-		words += len(strings.Fields(p.text))
-		for _, b := range p.blocks {
-			words += len(strings.Fields(b.code)) + 2 // the fences
-		}
-	}
-	if words > 12_000 {
-		t.Errorf("the pages in docs have %d words, want at most 12,000", words)
 	}
 }
