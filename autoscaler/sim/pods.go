@@ -43,6 +43,7 @@ type batch struct {
 	pods             int32
 	scheduled, ready time.Duration
 	lead             time.Duration // from creation to Ready
+	outdated         bool          // a rollout is replacing them
 }
 
 // most returns the cores that a pod cannot exceed.

@@ -21,7 +21,7 @@ type reading struct {
 
 // read takes the reading of the minute that begins.
 func (w *workload) read() reading {
-	x, cpu := reading{backlog: w.queue.length, pods: w.replicas, ready: w.ready(), floor: w.spec.MinReplicas}, schemas.CPUReading{Limit: w.CPULimit}
+	x, cpu := reading{backlog: w.queue.length, pods: w.present(), ready: w.ready(), floor: w.spec.MinReplicas}, schemas.CPUReading{Limit: w.CPULimit}
 	part := func(r schemas.Resource) float64 { return w.load(r, w.time(w.now)) / float64(max(1, x.ready)) }
 	cores, bytes, slow := part(schemas.CPU), part(schemas.Memory), int32(0)
 	for i := range w.batches {
@@ -50,7 +50,7 @@ func (w *workload) read() reading {
 	}
 	// The metrics API has whole nanocores and bytes.
 	x.cpu, x.memory, x.setup = math.Round(1e9*cpu.Demand())/1e9, math.Round(x.memory), w.setup
-	if w.setup.Triggers != nil && w.Demand[schemas.CPU].Values == nil {
+	if w.outage != NoOutage || w.setup.Triggers != nil && w.Demand[schemas.CPU].Values == nil {
 		x.cpu, x.memory = math.NaN(), math.NaN()
 	}
 	return x

@@ -23,10 +23,11 @@ type workload struct {
 	state   hpa.State
 	targets []schemas.Resource // those of spec
 	// setup is what a source of usage reads of the workload. A change replaces it.
-	setup *schemas.Setup
+	setup  *schemas.Setup
+	outage Outage
 
 	batches  []batch // in the order in which they are Ready
-	replicas int32
+	replicas int32   // the desired number
 	spread   []int32 // the Ready pods at the last syncs, from the one whose usage the autoscaler sees
 	pods     []hpa.Pod
 	readings [][]hpa.Reading
@@ -106,15 +107,15 @@ func (w *workload) run(to time.Time, observed bool) {
 		for end := w.now + time.Minute; w.now < end; w.now += period {
 			if n := w.sync(); n != w.replicas {
 				minute.Changes++
-				minute.Starts += int(max(0, n-w.replicas))
-				w.scale(n)
+				w.replicas = n
 			}
+			minute.Starts += w.reconcile()
 			if w.MaxWait > 0 {
 				late, hopeless := w.work()
 				minute.Unservable = minute.Unservable || hopeless
 				minute.UnderProvisioned = (minute.UnderProvisioned || late) && !minute.Unservable
 			}
-			podTime += time.Duration(w.replicas) * period
+			podTime += time.Duration(w.present()) * period
 		}
 		minute.Replicas, read.after = podTime.Minutes(), w.replicas
 		w.totals.Count(&minute)
@@ -163,7 +164,7 @@ func (w *workload) sync() int32 {
 		w.readings[i] = w.readings[i][:0]
 		for k := range w.batches {
 			x := hpa.Reading{Request: request}
-			if b := &w.batches[k]; b.scheduled <= seen && !math.IsNaN(part) {
+			if b := &w.batches[k]; b.scheduled <= seen && !math.IsNaN(part) && w.outage != MetricsOutage {
 				x.Known, x.Timestamp, x.Window, x.Value = true, seen, w.config.MetricsWindow, thousandths(w.uses(r, b, seen, part))
 			}
 			w.readings[i] = append(w.readings[i], x)
@@ -176,23 +177,13 @@ func (w *workload) sync() int32 {
 	return n
 }
 
-// scale adds pods, or removes those that are the last to be Ready.
-func (w *workload) scale(n int32) {
-	if n > w.replicas {
-		// Whether nodes are full depends on the time alone, so that two ways to scale have the same luck.
-		wait := time.Duration(0)
-		if rand.New(rand.NewPCG(1, uint64(w.now/time.Minute))).Float64() < w.Pods.NodeShare {
-			wait = w.Pods.NodeWait
-		}
-		w.batches = append(w.batches, batch{n - w.replicas, w.now + wait, w.now + wait + w.StartUp, wait + w.StartUp})
-		slices.SortStableFunc(w.batches, func(a, b batch) int { return cmp.Compare(a.ready, b.ready) })
+// create adds pods.
+func (w *workload) create(n int32) {
+	// Whether nodes are full depends on the time alone, so that two ways to scale have the same luck.
+	wait := time.Duration(0)
+	if rand.New(rand.NewPCG(1, uint64(w.now/time.Minute))).Float64() < w.Pods.NodeShare {
+		wait = w.Pods.NodeWait
 	}
-	for less := w.replicas - n; less > 0; {
-		last := &w.batches[len(w.batches)-1]
-		gone := min(less, last.pods)
-		if last.pods, less = last.pods-gone, less-gone; last.pods == 0 {
-			w.batches = w.batches[:len(w.batches)-1]
-		}
-	}
-	w.replicas = n
+	w.batches = append(w.batches, batch{pods: n, scheduled: w.now + wait, ready: w.now + wait + w.StartUp, lead: wait + w.StartUp})
+	slices.SortStableFunc(w.batches, func(a, b batch) int { return cmp.Compare(a.ready, b.ready) })
 }

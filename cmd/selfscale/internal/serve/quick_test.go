@@ -3,10 +3,12 @@
 package serve
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"testing"
 	"time"
 
@@ -133,7 +135,11 @@ func (q *quick) remember(s *schemas.Sample) error {
 		q.histories[s.Component] = h
 	}
 	for r, series := range h.Series {
-		series.Mean, series.Max = append(series.Mean, s.Usage(r).Mean), append(series.Max, s.Usage(r).Max)
+		u := cmp.Or(s.Usage(r), &schemas.Usage{Mean: math.NaN(), Max: math.NaN()})
+		series.Mean, series.Max = append(series.Mean, u.Mean), append(series.Max, u.Max)
+	}
+	if s.Custom == nil {
+		h.Requests = s.Scaling.Setup.Requests
 	}
 	h.Pods = append(h.Pods, float64(*s.Replicas))
 	return nil
