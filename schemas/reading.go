@@ -3,7 +3,7 @@ package schemas
 import "time"
 
 // WarmAfter is the time after Ready from which a pod is warm: what it uses then is for its work,
-// and no longer for its start.
+// and no longer for its start, unless older pods show otherwise.
 const WarmAfter = 5 * time.Minute
 
 const (
@@ -26,6 +26,9 @@ type CPUReading struct {
 	// Warm and WarmUsage are the same of those that have been Ready for [WarmAfter].
 	Warm      int32
 	WarmUsage float64
+	// Settled and SettledUsage are the same of those that have been Ready for [SettledAfter].
+	Settled      int32
+	SettledUsage float64
 	// Limit is the CPU limit of one pod in cores, 0 if it has none.
 	Limit float64
 	// Throttled is the share of the periods in which the warm pods were throttled, 0 if the source
@@ -41,11 +44,16 @@ func (r *CPUReading) Add(usage float64, readyFor time.Duration) {
 		r.Warm++
 		r.WarmUsage += usage
 	}
+	if readyFor >= SettledAfter {
+		r.Settled++
+		r.SettledUsage += usage
+	}
 }
 
 // Demand returns the cores that the work asks for. Pods that are not warm count with no more than
-// the warm ones use on average, so that a start never looks like work. Without a warm pod, the
-// usage counts as it is. At the limit, the demand is more than the pods can use.
+// the warm ones use on average, so that a start never looks like work. If warm pods still use far
+// more than settled ones, only the settled ones are the measure. Without a warm pod, the usage
+// counts as it is: see [DemandTracker]. At the limit, the demand is more than the pods can use.
 func (r *CPUReading) Demand() float64 {
 	if r.Warm == 0 {
 		return r.Usage
@@ -53,6 +61,12 @@ func (r *CPUReading) Demand() float64 {
 	usage := r.Usage
 	if r.Warm < r.Ready {
 		usage = min(usage, r.WarmUsage/float64(r.Warm)*float64(r.Ready))
+	}
+	if younger := r.Warm - r.Settled; r.Settled > 0 && younger > 0 {
+		settled := r.SettledUsage / float64(r.Settled)
+		if (r.WarmUsage-r.SettledUsage)/float64(younger) > stillWarming*settled {
+			usage = min(usage, settled*float64(r.Ready))
+		}
 	}
 	most := r.Limit * float64(r.Ready)
 	switch {

@@ -48,8 +48,9 @@ func (w *workload) read() reading {
 		setup := *w.setup
 		setup.StartUp, w.setup = lead, &setup
 	}
+	demand := w.tracker.Next(cpu.Demand(), cpu.Warm, cpu.Settled, w.time(w.now))
 	// The metrics API has whole nanocores and bytes.
-	x.cpu, x.memory, x.setup = math.Round(1e9*cpu.Demand())/1e9, math.Round(x.memory), w.setup
+	x.cpu, x.memory, x.setup = math.Round(1e9*demand)/1e9, math.Round(x.memory), w.setup
 	if w.outage != NoOutage || w.setup.Triggers != nil && w.Demand[schemas.CPU].Values == nil {
 		x.cpu, x.memory = math.NaN(), math.NaN()
 	}

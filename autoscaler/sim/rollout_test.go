@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -48,6 +49,20 @@ func TestAnOutageHidesTheUsage(t *testing.T) {
 		usage, _ := c.Measured(web, 40)
 		if last.Replicas != want || slices.ContainsFunc(usage.CPU, func(v float64) bool { return !math.IsNaN(v) }) {
 			t.Errorf("outage %d: %v pods and the usage %v, want %v pods and no usage", outage, last.Replicas, usage.CPU, want)
+		}
+	}
+}
+
+func TestWarmUpAfterARolloutIsNoDemand(t *testing.T) {
+	for _, lasts := range []time.Duration{2 * time.Minute, 10 * time.Minute} {
+		c := newCluster(t, workload(trace(60, 4), func(w *sim.Workload) {
+			w.StartUp, w.Pods = 30*time.Second, sim.Pods{WarmUp: 1, WarmUpFor: lasts}
+		}))
+		minutes(t, c, 5)
+		must(t, c.RollOut(web))
+		minutes(t, c, 40)
+		if usage, _ := c.Measured(web, 40); slices.Max(usage.CPU) > 5 {
+			t.Errorf("with a warm-up of %s, a load of 4 cores is measured as %.1f", lasts, usage.CPU)
 		}
 	}
 }

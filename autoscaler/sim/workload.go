@@ -39,6 +39,7 @@ type workload struct {
 	totals   replay.Totals
 	minutes  []Minute  // not yet told to the observers
 	measured []reading // of the last minutes
+	tracker  schemas.DemandTracker
 }
 
 // epoch is the time for which the first pods have run: their age plays no part.

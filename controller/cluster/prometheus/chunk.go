@@ -100,7 +100,7 @@ func (r *reader) measure(ctx context.Context, from, to time.Time) (*chunk, error
 	// The minutes around the buckets show which pods are warm, and which are about to go.
 	lag := time.Duration(r.lag()) * interval
 	c := &chunk{
-		reader: r, from: from, to: to, start: from.Add(-schemas.WarmAfter - 2*lag), end: to.Add(min(3*lag, max(0, r.opts.Clock.Since(to).Truncate(interval)))),
+		reader: r, from: from, to: to, start: from.Add(-schemas.SettledAfter - 2*lag), end: to.Add(min(3*lag, max(0, r.opts.Clock.Since(to).Truncate(interval)))),
 		components: map[schemas.ComponentID]*component{}, pods: map[key]*pod{},
 	}
 	for id, w := range r.names.Workloads {

@@ -131,7 +131,7 @@ func (c *chunk) follow(x *component) {
 			case p.deleted.has(i):
 				s.alive = false
 			case ready && before.readyFor == 0 && (i == 0 || !described[i-1] && p.cpu.has(i-1)):
-				s.readyFor = warmMinutes + 1 + int32(c.lag()) // since nobody knows when
+				s.readyFor = int32(schemas.SettledAfter/interval) + 1 + int32(c.lag()) // since nobody knows when
 			case ready:
 				s.readyFor = before.readyFor + 1
 			}

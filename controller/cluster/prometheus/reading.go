@@ -19,6 +19,10 @@ type reading struct {
 	// open is by how much the CPU may be higher, see [chunk.demand].
 	open        float64
 	pods, ready int32
+	// aged says that the ages of the pods are known. Warm and settled count those that have surely
+	// shared the work.
+	aged          bool
+	warm, settled int32
 	// unread is a pod that has long been Ready, and has no usage.
 	unread *pod
 }
@@ -66,6 +70,12 @@ func (c *chunk) readings(x *component) []reading {
 				}
 			}
 			r.cpu = max(r.cpu, around)
+		}
+	}
+	var tracker schemas.DemandTracker
+	for i := range out {
+		if r := &out[i]; r.aged {
+			r.cpu = tracker.Next(r.cpu, r.warm, r.settled, c.time(i).Time())
 		}
 	}
 	return out[:c.index(c.to)+1]
@@ -139,6 +149,7 @@ func (c *chunk) demand(r *reading, x *component, alive []*pod, i int) {
 	}
 	least.Limit, least.Throttled = c.limit(x, alive, i), least.Throttled/float64(max(1, least.Warm))
 	most.Limit, most.Throttled = least.Limit, least.Throttled
+	r.aged, r.warm, r.settled = true, least.Warm, least.Settled
 	r.cpu = most.Demand() * (float64(most.Ready+unread+silent) / float64(most.Ready))
 	if least.Ready > 0 {
 		low := least.Demand() * (float64(least.Ready+unread) / float64(least.Ready))

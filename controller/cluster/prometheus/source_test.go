@@ -310,7 +310,7 @@ func TestAChunkThatIsTooLargeIsHalved(t *testing.T) {
 	s := answer(t, func(query string, start, end time.Time) (int, string) {
 		mu.Lock()
 		defer mu.Unlock()
-		if end.Sub(start) > 3*time.Hour {
+		if end.Sub(start) > 3*time.Hour+schemas.SettledAfter {
 			refused++
 			return 422, `{"status":"error","errorType":"execution","error":"query processing would load too many samples into memory in query execution"}`
 		}
@@ -318,7 +318,7 @@ func TestAChunkThatIsTooLargeIsHalved(t *testing.T) {
 			return 200, none
 		}
 		var values []string
-		for at := start.Truncate(step).Add(2 * step); !at.After(end); at = at.Add(step) {
+		for at := start.Add(schemas.SettledAfter).Truncate(step).Add(2 * step); !at.After(end); at = at.Add(step) {
 			buckets[at]++
 			values = append(values, fmt.Sprintf(`[%d,"1"]`, at.Unix()))
 		}

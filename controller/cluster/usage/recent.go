@@ -50,9 +50,11 @@ func (r *recent) add(at time.Time, found map[schemas.ComponentID]*reading) {
 			}
 			h.load[recentMinutes-1] = m.Usage.Mean
 		}
-		if x.cpu.Ready > 0 && 2*x.cpu.Ready >= x.ready {
-			h, demand := r.hourOf(id), x.cpu.Demand()
-			h.total[recentMinutes-1], h.perPod[recentMinutes-1] = demand, demand/float64(x.cpu.Ready)/cmp.Or(x.requests[schemas.CPU], math.NaN())
+		if x.mostlyMeasured() {
+			h := r.hourOf(id)
+			h.total[recentMinutes-1] = x.demand
+			// The demand stays the same while a rollout warms up, which would look like pods at a ceiling.
+			h.perPod[recentMinutes-1] = x.cpu.Demand() / float64(x.cpu.Ready) / cmp.Or(x.requests[schemas.CPU], math.NaN())
 		}
 	}
 }

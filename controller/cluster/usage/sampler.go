@@ -54,9 +54,10 @@ type Sampler struct {
 	opts     Options
 	measured chan struct{}
 
-	mu      sync.Mutex
-	buckets map[time.Time]*bucket
-	recent  recent
+	mu       sync.Mutex
+	buckets  map[time.Time]*bucket
+	recent   recent
+	trackers map[schemas.ComponentID]schemas.DemandTracker
 }
 
 var _ schemas.UsageSource = (*Sampler)(nil)
@@ -118,6 +119,9 @@ func (s *Sampler) Read(ctx context.Context) (missing []schemas.ComponentID, err 
 	found, missing, err := s.read(ctx, now)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err == nil {
+		s.trackers = trackDemand(s.trackers, found, now)
+	}
 	s.recent.add(now.Truncate(interval), found)
 	select {
 	case s.measured <- struct{}{}:
@@ -153,6 +157,7 @@ type reading struct {
 	replicas int32              // all pods
 	ready    int32              // those that are Ready
 	cpu      schemas.CPUReading // of those of them that have metrics
+	demand   float64            // cores, see [trackDemand]
 	floor    int32              // minReplicas of the autoscaler
 	setup    *schemas.Setup
 	requests schemas.Requests
@@ -160,6 +165,25 @@ type reading struct {
 	usage    map[schemas.Resource]float64 // nil if that of a pod is missing
 	metric   *schemas.Metric              // the metric of the autoscaler, or nil
 }
+
+// trackDemand sets the CPU demand of each reading, and returns the trackers for the next minute.
+func trackDemand(before map[schemas.ComponentID]schemas.DemandTracker, found map[schemas.ComponentID]*reading, now time.Time) map[schemas.ComponentID]schemas.DemandTracker {
+	after := make(map[schemas.ComponentID]schemas.DemandTracker, len(found))
+	for id, r := range found {
+		tracker := before[id]
+		if r.mostlyMeasured() {
+			r.demand = tracker.Next(r.cpu.Demand(), r.cpu.Warm, r.cpu.Settled, now)
+			if r.usage != nil {
+				r.usage[schemas.CPU] = r.demand
+			}
+		}
+		after[id] = tracker
+	}
+	return after
+}
+
+// mostlyMeasured reports whether at least half of the Ready pods have metrics.
+func (r *reading) mostlyMeasured() bool { return r.cpu.Ready > 0 && 2*r.cpu.Ready >= r.ready }
 
 type podKey struct{ namespace, name string }
 
@@ -207,7 +231,6 @@ func (s *Sampler) read(ctx context.Context, now time.Time) (map[schemas.Componen
 		}
 		if p.ready {
 			p.of.cpu.Add(cpu, now.Sub(p.since))
-			p.of.usage[schemas.CPU] = p.of.cpu.Demand()
 		}
 		p.of.usage[schemas.Memory] += memory
 		delete(pods, key) // a page may contain a pod twice after a change

@@ -4,6 +4,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -24,5 +25,21 @@ func TestAStartIsNoDemand(t *testing.T) {
 				t.Errorf("with %q, the demand is %v, want %v", limits, got, want)
 			}
 		}
+	}
+}
+
+func TestWarmUpAfterARolloutIsNoDemand(t *testing.T) {
+	f := start(t)
+	replaced := strings.Replace(pod("a", "web", true), "type: Ready,", "type: Ready, lastTransitionTime: '2026-03-09T12:00:30Z',", 1)
+	for _, objects := range []string{pod("a", "web", true) + metrics("a", noon, "500m", "1Mi"), replaced + metrics("a", noon, "2", "1Mi")} {
+		f.server.Load("k", objects)
+		if _, err := f.Read(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		f.clock.Step(time.Minute)
+	}
+	recent, _ := f.Recent(schemas.ComponentID{Namespace: "default", Service: "shop", Component: "web"})
+	if stored := f.samples(t, noon, noon.Add(step))[0].CPU; stored.Max != .5 || stored.Count != 2 || recent[59] != .5 {
+		t.Errorf("the demand is %+v in the sample and %v for live floors, want 0.5 as before the rollout", stored, recent[59])
 	}
 }
