@@ -33,7 +33,7 @@ type part struct {
 // shown that its first pod is then in time.
 func newCourse(in *Input, d *schemas.Decision) course {
 	p := &d.Policy
-	if !in.Moves || p.Hold > 0 || p.MaxStep > 0 || p.MinReplicas == 0 && p.QuantileFrom != schemas.FromReplay || d.Formula == schemas.FormulaClassic {
+	if !in.Moves || Paced(p) || p.MinReplicas == 0 && p.QuantileFrom != schemas.FromReplay || d.Formula == schemas.FormulaClassic {
 		return nil
 	}
 	next := d.From.Add(in.Interval)

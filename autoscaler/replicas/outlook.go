@@ -130,10 +130,7 @@ func (o *Outlook) Floors() []int32 {
 		d.PreviousReplicas, d.PreviousSince = standing(&previous, d.Policy.Mode, d.Time)
 		if n := o.pods[i]; !math.IsNaN(n) {
 			d.Demands = []schemas.Demand{{Usage: n, Request: 1, Utilization: 1, Replicas: Ceil(n, 1)}}
-			d.Reason, d.MinReplicas = schemas.FloorKept, d.Demands[0].Replicas
-			for _, name := range arithmetic(d.Formula) {
-				d.MinReplicas, _ = limit(&d, name, d.MinReplicas)
-			}
+			d.Reason, d.MinReplicas = schemas.FloorKept, limited(&d, d.Demands[0].Replicas)
 		}
 		Announce(&d)
 		d.Applied = true

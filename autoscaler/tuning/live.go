@@ -11,6 +11,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/internal/timetable"
 	"github.com/self-scaling/self-scaling/autoscaler/live"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -19,7 +20,7 @@ import (
 // slow floors down.
 func mayFollow(p *schemas.Policy, requests schemas.Requests) bool {
 	hpa := strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/") || p.CPUUtilizationFrom == "" && p.CreateHPA
-	return (hpa || requests[schemas.Custom] > 0) && p.Mode != schemas.Off && p.Hold == 0 && p.MaxStep == 0 && p.LeadTime <= live.MaxLeadTime
+	return (hpa || requests[schemas.Custom] > 0) && p.Mode != schemas.Off && !replicas.Paced(p) && p.LeadTime <= live.MaxLeadTime
 }
 
 // Prepare applies a choice to a candidate: see [Apply]. If the choice counts on live floors, it allows

@@ -171,9 +171,14 @@ func (r *Review) multiples(level, times float64, besideLive bool) []int32 {
 			perPod[resource] = p.perPod(resource, cmp.Or(p.Workload.Utilization[resource], p.capacity(resource)))
 		}
 	}
-	next, floor := 0, int32(0)
+	policy := schemas.Policy{MinReplicas: p.Workload.MinReplicas, MaxReplicas: p.Workload.MaxReplicas, MaxStep: p.MaxStep, Hold: p.Hold}
+	every, covered, paced := replicas.MoveEvery, replicas.Covered(p.lead()), replicas.Paced(&policy)
+	if paced {
+		every, covered = schemas.DefaultStep, schemas.DefaultStep+p.lead()
+	}
+	sequence, next, floor := replicas.NewSequence(policy), 0, int32(0)
 	for m := range out {
-		if since := time.Duration(m) * time.Minute; (since-delay)%replicas.MoveEvery == 0 {
+		if since := time.Duration(m) * time.Minute; (since-delay)%every == 0 {
 			now := r.start.Add(since)
 			for ; next < len(forecasts) && !forecasts[next].Origin.Add(delay).After(now); next++ {
 				f := forecasts[next]
@@ -184,11 +189,14 @@ func (r *Review) multiples(level, times float64, besideLive bool) []int32 {
 			}
 			floor = 0
 			for resource, f := range newest {
-				if peak, _, _, ok := f.PeakWithin(level, now, now.Add(replicas.Covered(p.lead()))); ok && perPod[resource] > 0 {
+				if peak, _, _, ok := f.PeakWithin(level, now, now.Add(covered)); ok && perPod[resource] > 0 {
 					if n := replicas.Ceil(times*peak, perPod[resource]); !replicas.Asleep(n, peak, idle[resource]) {
 						floor = max(floor, n)
 					}
 				}
+			}
+			if paced {
+				floor = sequence.Next(now, floor)
 			}
 		}
 		out[m] = floor

@@ -187,3 +187,25 @@ func TestAPlateauHoldsUntilPodsExceedIt(t *testing.T) {
 		}
 	}
 }
+
+func TestTheChoiceObeysMaxStep(t *testing.T) {
+	batches := func(t time.Time) float64 { // a rise by 16 pods for a quarter of each hour
+		if t.Minute() < 15 {
+			return 9
+		}
+		return 1
+	}
+	short := map[int32]int{}
+	for _, step := range []int32{50, 2} {
+		p := policy()
+		p.MaxStep = step
+		choices, err := tuning.Chosen(t.Context(), stored(t, p, map[string]func(time.Time) float64{"web": batches}), []schemas.Decision{{Component: component("web"), Policy: p}}, today)
+		if err != nil {
+			t.Fatal(err)
+		}
+		short[step] = choices[component("web")].Floor.Short
+	}
+	if short[50] > 10 || short[2] < 7*24 {
+		t.Errorf("the bad minutes by maxStep are %v; want hardly any for 50, and for 2 at least one each hour", short)
+	}
+}

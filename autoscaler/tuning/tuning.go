@@ -105,6 +105,9 @@ type Past struct {
 	Live bool
 	// LeadTime is the time by which floors are early. 0 means the time that pods need to start.
 	LeadTime time.Duration
+	// MaxStep and Hold are those of the policy. With either, floors change only with a decision.
+	MaxStep int32
+	Hold    time.Duration
 	// KeepsWindow means that self-scaling cannot set the stabilization window and give it back. One
 	// that is safe only under floors is then never chosen.
 	KeepsWindow bool

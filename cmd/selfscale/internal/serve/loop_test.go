@@ -28,6 +28,7 @@ import (
 
 var (
 	whole  = flag.Bool("whole", false, "run the controller and all pipelines in each test, which takes much longer")
+	long   = flag.Bool("long", false, "also run the tests that are too slow for each commit")
 	nights = flag.Bool("nights", false, "log each nightly choice and balance, without -whole")
 )
 
@@ -72,7 +73,10 @@ type trial struct {
 	installed int
 	// change is called for both clusters before each minute. It may be nil.
 	change func(c *sim.Cluster, minute int)
+	// settings are those of each policy, besides its mode and its tuning.
+	settings schemas.Settings
 
+	quick       *quick // nil with whole
 	twins       *sim.Cluster
 	with, alone map[schemas.ComponentID]course
 }
@@ -88,7 +92,9 @@ func (x *trial) run(t *testing.T, workloads []sim.Workload) {
 		policies, err := services.Policies(t.Context())
 		check(t, err)
 		for i := range policies {
-			policies[i].Settings.Tuning = &policies[i].Service
+			settings := x.settings
+			settings.Mode, settings.Tuning = policies[i].Settings.Mode, &policies[i].Service
+			policies[i].Settings = settings
 		}
 		check(t, services.Replace(t.Context(), policies))
 		work := synctest.Wait // until the controller and its runs have done all that is due
@@ -96,7 +102,8 @@ func (x *trial) run(t *testing.T, workloads []sim.Workload) {
 			if minute == x.installed && (x.whole || *whole) {
 				t.Cleanup(install(t, cluster))
 			} else if minute == x.installed {
-				work = newQuick(t, cluster).minute
+				x.quick = newQuick(t, cluster)
+				work = x.quick.minute
 			}
 			if x.change != nil {
 				x.change(cluster.Source(), minute)
