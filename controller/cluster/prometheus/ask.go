@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -46,18 +45,9 @@ func (s *Source) askAll(ctx context.Context, questions []question) ([]model.Matr
 func (s *Source) ask(ctx context.Context, q question) (model.Matrix, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	value, warnings, err := s.api.QueryRange(ctx, q.text, v1.Range{Start: q.from, End: q.to, Step: q.every})
+	value, _, err := s.api.QueryRange(ctx, q.text, v1.Range{Start: q.from, End: q.to, Step: q.every})
 	if err != nil {
 		return nil, s.failed(err)
-	}
-	// Remarks on a query, such as on the name of a counter, say nothing about its data.
-	if i := slices.IndexFunc(warnings, func(w string) bool { return !strings.HasPrefix(w, "PromQL info") }); i >= 0 {
-		s.mu.Lock()
-		if s.lacking == "" {
-			s.lacking = warnings[i]
-			s.opts.Log.Warn("the answers of Prometheus may lack data", "url", s.url, "first", s.lacking)
-		}
-		s.mu.Unlock()
 	}
 	matrix, ok := value.(model.Matrix)
 	if !ok {

@@ -116,11 +116,14 @@ func (s *Source) askLoad(ctx context.Context, namespace, query string, r v1.Rang
 	}
 	value, _, err := s.api.QueryRange(ctx, text, r, v1.WithTimeout(patience))
 	var refusal *v1.Error
+	var partial *partialError
 	switch matrix, ok := value.(model.Matrix); {
 	case err == nil && ok:
 		return matrix, nil
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("must be answered within %s, but is not", patience)
+	case errors.As(err, &partial):
+		return nil, fmt.Errorf("has failed: %w", partial)
 	case errors.As(err, &refusal):
 		return nil, fmt.Errorf("has failed: %.200q", refusal.Msg)
 	}

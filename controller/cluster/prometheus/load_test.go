@@ -2,6 +2,7 @@ package prometheus_test
 
 import (
 	"fmt"
+	"log/slog"
 	"math"
 	"net/http"
 	"net/http/httptest"
@@ -59,5 +60,26 @@ func TestAQueryThatHangsEnds(t *testing.T) {
 	id := schemas.ComponentID{Namespace: "shop", Service: "shop", Component: "mail"}
 	if got := source.RecentLoads(t.Context(), map[schemas.ComponentID]string{id: "jobs"}, time.Unix(6e8, 0))[id]; !math.IsNaN(got[59]) {
 		t.Errorf("readings are %v, want unknown ones", got)
+	}
+}
+
+func TestAPartialAnswerIsNoLoad(t *testing.T) {
+	for _, lack := range []string{`"warnings":["store 2 is unreachable"]`, `"isPartial": true`} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			fmt.Fprintf(w, `{"status":"success",%s,"data":{"resultType":"matrix","result":[{"metric":{},"values":[[%s,"50"]]}]}}`, lack, r.FormValue("end"))
+		}))
+		defer server.Close()
+		for _, accepted := range []bool{false, true} {
+			source, err := prometheus.New(server.URL, nil, prometheus.Options{Allowed: prometheus.Allowed{"*"}, AcceptPartial: accepted, Log: slog.New(slog.DiscardHandler)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			source.GiveUpAfter(time.Hour)
+			id := schemas.ComponentID{Namespace: "shop", Service: "shop", Component: "mail"}
+			got := source.RecentLoads(t.Context(), map[schemas.ComponentID]string{id: "jobs"}, time.Unix(6e8, 0))[id][59]
+			if accepted && got != 50 || !accepted && !math.IsNaN(got) || source.Lacking() == "" {
+				t.Errorf("with %s, and AcceptPartial %t: the load is %g and the warning %q", lack, accepted, got, source.Lacking())
+			}
+		}
 	}
 }

@@ -124,7 +124,13 @@ func TestServersThatDoNotAnswerAsTheyShould(t *testing.T) {
 		{"the URL lacks its path", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) }, "may need a path, such as /prometheus", schemas.CodeInvalidConfig, ""},
 		{"a part of it is away", func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprintf(w, usage, `,"warnings":["store 2 is unreachable"]`, to.Unix())
-		}, "", "", "store 2 is unreachable"},
+		}, "store 2 is unreachable", schemas.CodeUnavailable, ""},
+		{"a part of VictoriaMetrics is away", func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, usage, `,"isPartial":true`, to.Unix())
+		}, "check that all stores of the server are up", schemas.CodeUnavailable, ""},
+		{"it says that nothing is away, and remarks on the query", func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, usage, `,"isPartial":false,"warnings":["PromQL info: metric might not be a counter"]`, to.Unix())
+		}, "", "", ""},
 		{"it has no requests", func(w http.ResponseWriter, r *http.Request) {
 			if strings.Contains(r.Form.Get("query"), "kube_pod_container_resource_requests") {
 				fmt.Fprint(w, none)

@@ -88,6 +88,9 @@ type Options struct {
 	// Estimate lets Ready pods without a reading count with the mean of the others, if those are at
 	// least half of them. Otherwise, such a minute is unknown.
 	Estimate bool
+	// AcceptPartial uses answers of which the server says that they lack data. The caller must then tell
+	// its user of [Source.Lacking]. Otherwise, such an answer is an error with [schemas.CodeUnavailable].
+	AcceptPartial bool
 	// Starts asks for [schemas.Sample.StartCPU].
 	Starts bool
 	// Allowed are the metrics that the queries of policies may read. The default is none.
@@ -132,7 +135,9 @@ func New(url string, client *cluster.Client, opts Options) (*Source, error) {
 	if err != nil || !strings.Contains(url, "://") {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "Prometheus must be an http or https URL, but is %q", redacted(url))
 	}
-	return &Source{api: v1.NewAPI(server), url: redacted(url), opts: opts, timeout: timeout, patient: repeating, findings: Findings{}}, nil
+	s := &Source{url: redacted(url), opts: opts, timeout: timeout, patient: repeating, findings: Findings{}}
+	s.api = v1.NewAPI(wholeAnswers{server, s})
+	return s, nil
 }
 
 // Open is [New] with the login that [ReadLogin] reads from a file.

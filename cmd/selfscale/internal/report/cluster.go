@@ -47,7 +47,7 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 	// What the source would log is in the notes.
 	options := prometheus.Options{
 		Scope: scope, HTTP: server.HTTP, Labels: o.Prometheus.Labels, Log: slog.New(slog.DiscardHandler), WithoutMemory: true, WithoutRequests: true, Estimate: true,
-		Starts: true, Allowed: prometheus.Allowed{"*/*"}, // the login is the user's own
+		AcceptPartial: true, Starts: true, Allowed: prometheus.Allowed{"*/*"}, // the login is the user's own
 		Names: func(context.Context) (*cluster.Names, error) { return found.names(), nil },
 	}
 	source, err := prometheus.New(server.URL, nil, options)
