@@ -41,6 +41,19 @@ func (a Average) Load(product float64, pods, ready int32, youngest time.Duration
 	return product
 }
 
+// OfExistingPods corrects the product of an autoscaler's average and its currentReplicas. That number
+// is the workload's spec.replicas, but the average is over the pods that exist: more during a surge
+// or a canary, and fewer under a quota.
+//
+// Call it only if the autoscaler's desiredReplicas equal its currentReplicas. Otherwise it has just
+// scaled, its average is from before, and the pods that a floor has added would look like load.
+func OfExistingPods(product float64, replicas, pods int32) float64 {
+	if replicas <= 0 || pods <= 0 {
+		return product
+	}
+	return product * float64(pods) / float64(replicas)
+}
+
 // servedBy returns the loads as the pods of their workload have them.
 func (all triggers) servedBy(pods []*Pod, now time.Time) (out []schemas.Metric) {
 	ready, youngest := int32(0), time.Duration(math.MaxInt64)
@@ -54,8 +67,14 @@ func (all triggers) servedBy(pods []*Pod, now time.Time) (out []schemas.Metric) 
 			continue
 		}
 		m := t.Metric
-		if m.Usage = nil; t.Usage != nil {
-			if v := t.average.Load(t.Usage.Mean, t.replicas, ready, youngest); !math.IsNaN(v) {
+		m.Usage = nil
+		if t.Usage != nil {
+			product, over := t.Usage.Mean, t.replicas
+			if t.resting && len(pods) > 0 {
+				over = int32(len(pods))
+				product = OfExistingPods(product, t.replicas, over)
+			}
+			if v := t.average.Load(product, over, ready, youngest); v <= schemas.MaxCustom { // not NaN either
 				m.Usage = &schemas.Usage{Mean: v, Max: v, Count: 1}
 			}
 		}

@@ -58,3 +58,38 @@ func TestPodsThatStartAreNoLoad(t *testing.T) {
 		})
 	}
 }
+
+// The autoscaler wants 10 replicas, and its status has an average of 60 for each pod.
+func TestTheAverageCountsForThePodsThatExist(t *testing.T) {
+	const (
+		ofPods   = "{type: Pods, pods: {metric: {name: hits}, %s: {type: AverageValue, averageValue: 60}}}"
+		external = "{type: External, external: {metric: {name: hits}, %s: {type: AverageValue, averageValue: 60}}}"
+	)
+	for _, tt := range []struct {
+		name, metric  string
+		desired, pods int
+		want          float64
+	}{
+		{"a surge", external, 10, 13, 780},
+		{"a canary beside all stable pods", external, 10, 20, 1200},
+		{"a canary, with a metric of each pod", ofPods, 10, 20, 1200},
+		{"a quota holds pods back", external, 10, 4, 240},
+		{"the autoscaler has scaled up since it took the average", external, 20, 20, 600},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			status := fmt.Sprintf("currentReplicas: 10, desiredReplicas: %d, currentMetrics: [%s]", tt.desired, fmt.Sprintf(tt.metric, "current"))
+			documents := deployment("web", shop, tt.desired) + scales("web", "", fmt.Sprintf(tt.metric, "target"), status)
+			for i := range tt.pods {
+				documents += startedPod{name: fmt.Sprint("web-", i), age: time.Hour, ready: time.Second}.String()
+			}
+			_, client := start(t, documents)
+			pods, components, err := client.Pods(t.Context(), cluster.Scope{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := components[pods[0].Component].Metric.Usage; got == nil || got.Mean != tt.want {
+				t.Errorf("the load is %+v, want %g", got, tt.want)
+			}
+		})
+	}
+}

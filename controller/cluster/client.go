@@ -54,6 +54,8 @@ type Client struct {
 	config *rest.Config
 	web    *http.Client
 	typed  rest.Interface
+
+	firstLeads *firstLeads
 }
 
 // Config returns the configuration and the HTTP client, for clients of other kinds.
@@ -123,7 +125,7 @@ func NewClient(config *rest.Config) (*Client, error) {
 }
 
 func newClient(config *rest.Config, web *http.Client) (c *Client, err error) {
-	c = &Client{config: config, web: web}
+	c = &Client{config: config, web: web, firstLeads: &firstLeads{}}
 	if c.typed, err = newTyped(config, web); err == nil {
 		if c.Metadata, err = metadata.NewForConfigAndClient(config, web); err == nil {
 			c.Dynamic, err = dynamic.NewForConfigAndClient(config, web)

@@ -27,8 +27,8 @@ type Component struct {
 	TargetUID string
 	// Replicas is the number in the spec of the workload.
 	Replicas int32
-	// Requests are the requests of the newest pod or, without pods, of the pod
-	// template. See [PodRequests].
+	// Requests are the requests of the newest pod that has no startup boost or,
+	// without pods, of the pod template. See [PodRequests].
 	Requests schemas.Requests
 	// Limits are the limits of the same pod.
 	Limits schemas.Requests
@@ -130,10 +130,10 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 	out := &Component{ID: f.id, Instance: f.instance, Requests: schemas.Requests{}, Target: &framework.Target{
 		APIVersion: f.ref.APIVersion, Kind: f.ref.Kind, Name: f.ref.Name, CurrentReplicas: int32(len(f.pods)), Message: f.message,
 	}}
-	newest, leads := f.newest(), f.leads()
+	sizing, leads := w.sizing(f), f.leads()
 	out.LeadTime, out.Starts = LeadTime(leads), len(leads)
-	if newest != nil {
-		out.Requests, out.Limits, out.Extended = newest.Requests, newest.Limits, newest.extended
+	if sizing != nil {
+		out.Requests, out.Limits, out.Extended = sizing.Requests, sizing.Limits, sizing.extended
 	}
 	if f.err != nil {
 		out.unknown(f.err)
@@ -151,7 +151,7 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 		return out
 	}
 	out.Target.Scalable, out.TargetUID, out.Replicas = true, l.uid, l.replicas
-	if newest == nil && l.requests != nil {
+	if sizing == nil && l.requests != nil {
 		out.Requests, out.Limits, out.Extended = l.requests, l.limits, l.extended
 	}
 	return out

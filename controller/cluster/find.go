@@ -47,26 +47,28 @@ type found struct {
 	triggers triggers
 }
 
-// newest returns the pod that was created last, or nil if there are no pods.
-func (f *found) newest() *Pod {
-	var out *Pod
-	for _, p := range f.pods {
-		if out == nil || cmp.Or(p.Created.Compare(out.Created), cmp.Compare(p.Name, out.Name)) > 0 {
-			out = p
+// sizing returns the pod whose requests and limits stand for those of the next pods, or nil if there
+// are no pods. That is the newest pod, unless it may be larger only for its start: a startup boost
+// raises the request of a new pod until it is Ready, or for a short time longer. A pod is known to
+// have no boost if it requests what the template does, or if it is warm.
+func (w *workloads) sizing(f *found) *Pod {
+	template := w.known[f.ref.key()]
+	now := time.Now() // the times of conditions are those of the cluster
+	trust := func(p *Pod) int {
+		switch {
+		case template != nil && maps.Equal(p.Requests, template.requests), p.Ready && now.Sub(p.ReadySince) >= schemas.WarmAfter:
+			return 2
+		case p.Ready:
+			return 1
 		}
+		return 0
 	}
-	return out
-}
-
-// leads returns the known lead times of the pods.
-func (f *found) leads() []time.Duration {
-	var out []time.Duration
-	for _, p := range f.pods {
-		if p.Lead > 0 {
-			out = append(out, p.Lead)
-		}
+	if len(f.pods) == 0 {
+		return nil
 	}
-	return out
+	return slices.MaxFunc(f.pods, func(a, b *Pod) int {
+		return cmp.Or(cmp.Compare(trust(a), trust(b)), a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
+	})
 }
 
 // find returns the components of a scope, sorted.
@@ -93,16 +95,18 @@ func (w *workloads) find(ctx context.Context, scope Scope) ([]*found, error) {
 	}
 	presets := scope.presets()
 	listed := slices.SortedFunc(maps.Values(w.known), func(a, b *workload) int { return a.ref.compare(b.ref) })
-	for _, l := range listed {
-		if scope.leavesAlone(l.ref.Namespace) {
-			continue
-		}
+	addWorkload := func(l *workload) {
 		owner := &metav1.OwnerReference{APIVersion: l.ref.APIVersion, Kind: l.ref.Kind, Name: l.ref.Name}
 		if id, ok := match(presets, l.ref.Namespace, l.template); !isOurs(l.template) && (ok || w.autoscaled(l.ref.Namespace, owner)) {
 			f := join(l.ref.Namespace, owner, id)
 			f.name(id, service(presets, l.template))
 			f.instance = max(f.instance, l.template[labelInstance])
 			f.template = f.template || ok
+		}
+	}
+	for _, l := range listed {
+		if !scope.leavesAlone(l.ref.Namespace) {
+			addWorkload(l)
 		}
 	}
 	pods, err := w.pods(ctx, scope)
@@ -116,6 +120,13 @@ func (w *workloads) find(ctx context.Context, scope Scope) ([]*found, error) {
 			f.name(p.Component, service(presets, p.Labels))
 			f.instance = max(f.instance, p.Labels[labelInstance])
 		}
+	}
+	running := map[Ref]bool{}
+	for k := range all {
+		running[k.ref.key()] = true
+	}
+	for _, l := range w.asleep(ctx, scope, running) {
+		addWorkload(l)
 	}
 	if ctx.Err() != nil { // the error is not one of a component
 		return nil, Error("look up workloads", context.Cause(ctx))

@@ -28,6 +28,7 @@ type metricScaler struct {
 	} `json:"spec"`
 	Status struct {
 		CurrentReplicas int32                                            `json:"currentReplicas"`
+		DesiredReplicas int32                                            `json:"desiredReplicas"`
 		CurrentMetrics  []autoscalingv2.MetricStatus                     `json:"currentMetrics"`
 		Conditions      []autoscalingv2.HorizontalPodAutoscalerCondition `json:"conditions"`
 	} `json:"status"`

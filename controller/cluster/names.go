@@ -32,7 +32,7 @@ type Named struct {
 // named describes a workload that was found.
 func (w *workloads) named(f *found) Named {
 	n := Named{Ref: f.ref, Stated: f.stated, Queue: f.triggers.queue()}
-	if p := f.newest(); p != nil {
+	if p := w.sizing(f); p != nil {
 		n.Requests, n.CPULimit, n.PodLevel = p.Requests, p.Limits[schemas.CPU], p.podLevel
 	} else if l := w.known[f.ref.key()]; l != nil {
 		n.Requests = l.requests

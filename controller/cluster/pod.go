@@ -60,15 +60,17 @@ type Pod struct {
 	Labels map[string]string
 	Owner  *metav1.OwnerReference
 
-	placement placement
-	extended  map[corev1.ResourceName]float64
-	podLevel  bool // it sets resources as a whole
+	untilRunning time.Duration // the first part of Lead
+	placement    placement
+	extended     map[corev1.ResourceName]float64
+	podLevel     bool // it sets resources as a whole
 }
 
 // Scaled has the state of a component's workload and autoscaler.
 type Scaled struct {
-	// Asleep means that the workload is scaled to 0. Requests are then those of its template.
-	Asleep   bool
+	// Asleep means that the workload is scaled to 0.
+	Asleep bool
+	// Requests are those of [Component].
 	Requests schemas.Requests
 	// Metric is the result of [Autoscalers.Metric], for the pods that serve: see [Average].
 	Metric *schemas.Metric
@@ -98,13 +100,13 @@ func (c *Client) Pods(ctx context.Context, scope Scope) (pods []*Pod, components
 			s.Asleep, s.Requests = true, l.requests
 		}
 		s.Metric = largest(f.triggers.servedBy(f.pods, time.Now()))
-		requests := s.Requests
-		if p := f.newest(); p != nil {
-			requests = p.Requests
+		sizing := w.sizing(f)
+		if sizing != nil {
+			s.Requests = sizing.Requests
 		}
-		s.Setup, s.Floor = scalers.setup(f.ref, requests, f.leads(), f.triggers)
-		if p := f.newest(); p != nil && s.Setup != nil {
-			s.Setup.CPULimit = p.Limits[schemas.CPU]
+		s.Setup, s.Floor = scalers.setup(f.ref, s.Requests, f.leads(), f.triggers)
+		if sizing != nil && s.Setup != nil {
+			s.Setup.CPULimit = sizing.Limits[schemas.CPU]
 		}
 		components[f.id] = s
 	}
@@ -133,6 +135,7 @@ func (w *workloads) pods(ctx context.Context, scope Scope) ([]*Pod, error) {
 					return
 				}
 				pod := newPod(id, p)
+				pod.Lead = w.client.firstLeads.of(p.UID, pod.Lead, now)
 				if len(out) > before { // a list is sorted by name
 					pod.shareWith(out[len(out)-1])
 				}
@@ -162,7 +165,7 @@ func newPod(id schemas.ComponentID, p *corev1.Pod) *Pod {
 		Component: id, Namespace: p.Namespace, Name: p.Name, Created: p.CreationTimestamp.Time,
 		Running:  p.Status.Phase == corev1.PodRunning,
 		Requests: PodRequests(&p.Spec), Limits: PodLimits(&p.Spec), placement: placementOf(p), extended: extended(&p.Spec), podLevel: p.Spec.Resources != nil,
-		Labels: p.Labels, Owner: metav1.GetControllerOfNoCopy(p),
+		Labels: p.Labels, Owner: metav1.GetControllerOfNoCopy(p), untilRunning: untilRunning(p),
 	}
 	if out.Owner != nil {
 		owner := *out.Owner // a copy, so that the page can be freed
@@ -170,7 +173,7 @@ func newPod(id schemas.ComponentID, p *corev1.Pod) *Pod {
 	}
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue {
-			out.Ready, out.ReadySince, out.Lead = true, c.LastTransitionTime.Time, lead(p, c.LastTransitionTime.Time)
+			out.Ready, out.ReadySince, out.Lead = true, c.LastTransitionTime.Time, lead(p, readyAt(p, c.LastTransitionTime.Time))
 		}
 	}
 	return out

@@ -41,7 +41,7 @@ func waits(p *corev1.Pod, now time.Time) bool {
 // crowd sets the room of a component to 0 if a pod that needs no more has none: one of its own, or
 // one that may use all of its nodes.
 func (w *workloads) crowd(c *Component, f *found) {
-	newest := cmp.Or(f.newest(), &Pod{})
+	newest := cmp.Or(w.sizing(f), &Pod{})
 	for _, p := range w.waiting {
 		own := slices.ContainsFunc(f.pods, func(x *Pod) bool { return x.Name == p.Name && x.Namespace == p.Namespace })
 		fits := len(c.Requests)+len(c.Extended) > 0 && (own || p.placement.covers(&newest.placement))

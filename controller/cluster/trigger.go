@@ -21,6 +21,8 @@ type trigger struct {
 	of       *Autoscaler
 	average  Average
 	replicas int32 // by which the usage was multiplied
+	// resting means that the autoscaler left that number as it was, see [OfExistingPods].
+	resting bool
 }
 
 // triggers are those of a workload.
@@ -49,6 +51,7 @@ func (s *Autoscalers) triggers(target Ref, stated string) (out triggers) {
 			t := trigger{
 				Metric:  schemas.Metric{Name: metricName(name), Target: perPod(target.AverageUtilization, target.AverageValue), Usage: h.total(i, name)},
 				meaning: meaningOfNames(names), of: a, average: averageOf(m), replicas: h.Status.CurrentReplicas,
+				resting: h.Status.CurrentReplicas == h.Status.DesiredReplicas,
 			}
 			if m.External != nil && (underKEDA(a.Object) || triggerNumber.MatchString(name)) {
 				t.meaning = meaningOfTrigger(scaled.trigger(name), stated)

@@ -126,9 +126,12 @@ func newWorkloads(c *Client, scalers *Autoscalers) *workloads {
 }
 
 type parent struct {
-	ref *Ref // the controlling owner, or nil
-	uid string
+	ref     *Ref // the controlling owner, or nil
+	uid     string
+	created int64 // in Unix seconds
 }
+
+var replicaSets = appsv1.SchemeGroupVersion.WithResource("replicasets")
 
 // list reads the frequent kinds page by page: Deployments and StatefulSets as a
 // whole, and only the metadata of ReplicaSets, because there are many.
@@ -150,7 +153,6 @@ func (w *workloads) list(ctx context.Context, namespaces []string) error {
 		if err != nil {
 			return err
 		}
-		replicaSets := schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "replicasets"}
 		err = pages(ctx, "replicasets", func() {}, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
 			return each(ctx, w.client, replicaSets, ns, opts, onlyMetadata, func(m *metav1.PartialObjectMetadata) {
 				w.parents[Ref{m.Namespace, "apps/v1", "ReplicaSet", m.Name}] = parentOf(&m.ObjectMeta)
@@ -165,7 +167,8 @@ func (w *workloads) list(ctx context.Context, namespaces []string) error {
 
 func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.LabelSelector, template *corev1.PodTemplateSpec, replicas *int32) {
 	ref := Ref{m.Namespace, "apps/v1", kind, m.Name}
-	out := &workload{ref: ref, uid: string(m.UID), created: m.CreationTimestamp.Time, template: template.Labels, requests: PodRequests(&template.Spec), limits: PodLimits(&template.Spec), extended: extended(&template.Spec), replicas: 1}
+	out := &workload{ref: ref, uid: string(m.UID), created: m.CreationTimestamp.Time, replicas: 1}
+	out.setTemplate(template)
 	if replicas != nil {
 		out.replicas = *replicas
 	}
@@ -176,8 +179,12 @@ func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.Labe
 	w.parents[ref] = parentOf(m)
 }
 
+func (l *workload) setTemplate(t *corev1.PodTemplateSpec) {
+	l.template, l.requests, l.limits, l.extended = t.Labels, PodRequests(&t.Spec), PodLimits(&t.Spec), extended(&t.Spec)
+}
+
 func parentOf(m *metav1.ObjectMeta) *parent {
-	out := &parent{uid: string(m.UID)}
+	out := &parent{uid: string(m.UID), created: m.CreationTimestamp.Unix()}
 	if o := metav1.GetControllerOfNoCopy(m); o != nil {
 		out.ref = &Ref{m.Namespace, o.APIVersion, o.Kind, o.Name}
 	}

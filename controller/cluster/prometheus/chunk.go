@@ -45,9 +45,11 @@ type component struct {
 	id                    schemas.ComponentID
 	pods                  []*pod
 	floor, exists, custom course
-	backlog               course
-	load                  *load // of its policy, or nil
-	limits                bool  // any of its containers has a series of a CPU limit
+	// resting is the autoscaler's currentReplicas, in the minutes in which it has left them as they were.
+	resting course
+	backlog course
+	load    *load // of its policy, or nil
+	limits  bool  // any of its containers has a series of a CPU limit
 }
 
 // course has a value for each minute of a chunk. It is nil, or NaN, where nothing is known.
@@ -203,10 +205,13 @@ func (c *chunk) askWorkloads(ctx context.Context) error {
 	}
 	ask(len(autoscalers) > 0, c.hpa("", "spec_min_replicas", ""))
 	ask(len(empty) > 0, c.existence(slices.Sorted(maps.Keys(empty))))
+	ask(len(c.names.Metrics) > 0 || queues, c.restingReplicas()) // before the metrics, which need it
 	ask(len(c.names.Metrics) > 0 || queues, c.metrics())
 	answers, err := c.askAll(ctx, questions)
 	for _, s := range slices.Concat(answers...) {
-		if x := autoscalers[keyOf(s.Metric, "horizontalpodautoscaler")]; x != nil {
+		if x := autoscalers[keyOf(s.Metric, "horizontalpodautoscaler")]; x != nil && s.Metric["says"] == "resting" {
+			c.add(&x.resting, s)
+		} else if x != nil {
 			c.add(&x.floor, s)
 		}
 		x, metric := c.components[c.ownerOf(s.Metric)], string(s.Metric["metric_name"])
@@ -216,6 +221,9 @@ func (c *chunk) askWorkloads(ctx context.Context) error {
 		if metric == "" && c.maySleep(x) {
 			c.add(&x.exists, s)
 		} else if metric != "" && metric == x.Queue {
+			for i, v := range s.Values {
+				s.Values[i].Value = model.SampleValue(x.served(cluster.Average{}, float64(v.Value), c.index(v.Timestamp.Time())))
+			}
 			c.add(&x.backlog, s)
 		} else if share := c.names.Metrics[x.id].Share(metric); share > 0 {
 			average := c.names.Metrics[x.id].Average(metric)
@@ -241,6 +249,9 @@ func (x *component) served(a cluster.Average, product float64, i int) float64 {
 	}
 	if pods == 0 { // nothing is known of them
 		return product
+	}
+	if x.resting.has(i) {
+		product = cluster.OfExistingPods(product, count(x.resting[i]), pods)
 	}
 	if v := a.Load(product, pods, ready, time.Duration(min(youngest, warmMinutes))*interval); !math.IsNaN(v) {
 		return v

@@ -138,6 +138,11 @@ func (s selector) metrics() string {
 		metric("status_target_metric"), byHPA, s.hpa("", "status_current_replicas", ""), s.hpa("", "status_condition", `,condition="ScalingActive",status="true"`), metric("spec_target_metric")))
 }
 
+// restingReplicas returns the query for the currentReplicas of the autoscalers that want no other number.
+func (s selector) restingReplicas() string {
+	return fmt.Sprintf(`label_replace(%s == %s, "says", "resting", "", "")`, s.hpa("", "status_current_replicas", ""), s.hpa("", "status_desired_replicas", ""))
+}
+
 // existence returns the query for the times at which workloads exist, also without pods.
 func (s selector) existence(names []string) string {
 	pattern := anyOf(names)

@@ -216,6 +216,23 @@ func TestTheMetricsOfAutoscalersAreRead(t *testing.T) {
 
 // The autoscaler's mean is that of one pod, and two more wait for a node.
 func TestPodsThatWaitAreNoLoad(t *testing.T) {
+	if diff := cmp.Diff(&schemas.Usage{Mean: 2, Max: 2, Count: 15}, loadOfThreePods(t, "0", "")); diff != "" {
+		t.Errorf("the load in pods (-want +got):\n%s", diff)
+	}
+}
+
+// The autoscaler counts two replicas, and its mean of 300 is that of three pods.
+func TestThePodsOfASurgeCarryLoad(t *testing.T) {
+	if diff := cmp.Diff(&schemas.Usage{Mean: 9, Max: 9, Count: 15}, loadOfThreePods(t, "1", "2")); diff != "" {
+		t.Errorf("the load in pods (-want +got):\n%s", diff)
+	}
+}
+
+// loadOfThreePods returns the load if the autoscaler's mean times its replicas is 600. The first pod is
+// Ready, and othersReady says whether the others are. Resting is the number of replicas, if the
+// autoscaler wants no other.
+func loadOfThreePods(t *testing.T, othersReady, resting string) *schemas.Usage {
+	t.Helper()
 	s := answer(t, func(query string, start, end time.Time) (int, string) {
 		var series []string
 		add := func(labels, value string) {
@@ -226,7 +243,7 @@ func TestPodsThatWaitAreNoLoad(t *testing.T) {
 			series = append(series, fmt.Sprintf(`{"metric":{"namespace":"ns",%s},"values":[%s]}`, labels, strings.Join(values, ",")))
 		}
 		const owner = `"owner_kind":"Deployment","owner_name":"shop-web"`
-		for pod, ready := range map[string]string{`"pod":"a"`: "1", `"pod":"b"`: "0", `"pod":"c"`: "0"} {
+		for pod, ready := range map[string]string{`"pod":"a"`: "1", `"pod":"b"`: othersReady, `"pod":"c"`: othersReady} {
 			switch {
 			case strings.Contains(query, "kube_pod_status_ready"):
 				add(pod, ready)
@@ -239,15 +256,16 @@ func TestPodsThatWaitAreNoLoad(t *testing.T) {
 		if strings.Contains(query, "status_target_metric") {
 			add(owner+`,"metric_name":"http_requests"`, "600")
 		}
+		if strings.Contains(query, "status_desired_replicas") && resting != "" {
+			add(`"horizontalpodautoscaler":"web","says":"resting"`, resting)
+		}
 		return 200, `{"status":"success","data":{"resultType":"matrix","result":[` + strings.Join(series, ",") + `]}}`
 	}, scaled)
 	got, err := collect(t, s, midnight, midnight.Add(step))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(&schemas.Usage{Mean: 2, Max: 2, Count: 15}, got[0].Custom.Usage); diff != "" {
-		t.Errorf("the load in pods (-want +got):\n%s", diff)
-	}
+	return got[0].Custom.Usage
 }
 
 // What is asked of a server at a time is bounded, however many workloads there are.

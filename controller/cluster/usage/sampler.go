@@ -161,7 +161,6 @@ type reading struct {
 	floor    int32              // minReplicas of the autoscaler
 	setup    *schemas.Setup
 	requests schemas.Requests
-	newest   time.Time
 	usage    map[schemas.Resource]float64 // nil if that of a pod is missing
 	metric   *schemas.Metric              // the metric of the autoscaler, or nil
 }
@@ -202,7 +201,7 @@ func (s *Sampler) read(ctx context.Context, now time.Time) (map[schemas.Componen
 	for _, p := range all {
 		r := found[p.Component]
 		if r == nil {
-			r = &reading{usage: map[schemas.Resource]float64{}}
+			r = &reading{requests: components[p.Component].Requests, usage: map[schemas.Resource]float64{}}
 			found[p.Component] = r
 		}
 		r.replicas++
@@ -212,9 +211,6 @@ func (s *Sampler) read(ctx context.Context, now time.Time) (map[schemas.Componen
 			if limit := p.Limits[schemas.CPU]; r.ready == 1 || limit == 0 || r.cpu.Limit > 0 && limit > r.cpu.Limit {
 				r.cpu.Limit = limit
 			}
-		}
-		if r.requests == nil || p.Created.After(r.newest) {
-			r.requests, r.newest = p.Requests, p.Created
 		}
 		pods[podKey{p.Namespace, p.Name}] = pod{r, p.Ready, p.ReadySince}
 	}
