@@ -41,20 +41,26 @@ release:
   github: {owner: self-scaling, name: self-scaling}
   prerelease: auto
 
-# brew install self-scaling/tap/selfscale
-brews:
+# brew install --cask self-scaling/tap/selfscale. Without TAP_TOKEN, the cask is only written to dist/.
+homebrew_casks:
   - name: selfscale
-    repository: {owner: self-scaling, name: homebrew-tap, token: '{{ envOrDefault "TAP_TOKEN" "" }}'}
+    # GoReleaser accepts a token in no other form, and checks that only when it publishes.
+    repository: {owner: self-scaling, name: homebrew-tap, token: "{{ .Env.TAP_TOKEN }}"}
     skip_upload: '{{ if not (envOrDefault "TAP_TOKEN" "") }}true{{ else }}auto{{ end }}'
     homepage: https://github.com/self-scaling/self-scaling
     description: Predictive autoscaling for Kubernetes
-    license: Apache-2.0
-    install: |
-      bin.install "selfscale"
-      bin.install_symlink "selfscale" => "kubectl-selfscale"
-      bin.install_symlink "selfscale" => "kubectl_complete-selfscale"
-      generate_completions_from_executable(bin/"selfscale", "completion")
-    test: system "#{bin}/selfscale", "version"
+    binaries: [selfscale]
+    custom_block: |
+      binary "selfscale", target: "kubectl-selfscale"
+      binary "selfscale", target: "kubectl_complete-selfscale"
+    generate_completions_from_executable: {args: [completion], shells: [bash, zsh, fish]}
+    hooks:
+      post:
+        # The program is not notarized, so macOS would refuse to start it.
+        install: |
+          if OS.mac?
+            system_command "/usr/bin/xattr", args: ["-dr", "com.apple.quarantine", "#{staged_path}/selfscale"]
+          end
 
 # kubectl krew install selfscale. A release opens no pull request: the manifest goes to krew-index by hand.
 krews:

@@ -6,26 +6,15 @@ permissions: {contents: read}
 env:
   REGISTRY: ghcr.io/${{ github.repository_owner }}
 jobs:
-  programs:
+  notes:
     runs-on: ubuntu-24.04
-    permissions: {contents: write}
     steps:
       - uses: actions/checkout@v5
-        with: {fetch-depth: 0}
-      - uses: actions/setup-go@v6
-        with: {go-version: "1.26", check-latest: true} # the tools need a newer Go than go.mod
-      - name: Release notes
-        run: |
-          awk -v version="## ${GITHUB_REF_NAME#v}" '/^## /{on = $0 == version; next} on' CHANGELOG.md > "$RUNNER_TEMP/notes.md"
-          grep -q . "$RUNNER_TEMP/notes.md" || { echo "CHANGELOG.md has no section ${GITHUB_REF_NAME#v}"; exit 1; }
-      - run: make release NOTES="$RUNNER_TEMP/notes.md"
-        env:
-          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
-          TAP_TOKEN: ${{ secrets.TAP_TOKEN }} # may write to the Homebrew tap; without it, the formula is only in dist/
+      - run: .ci/release-notes "${GITHUB_REF_NAME#v}"
 
   # Each architecture is built on its own kind of machine, because emulation takes an hour.
   images:
-    needs: programs
+    needs: notes
     strategy:
       matrix:
         include:
@@ -68,3 +57,19 @@ jobs:
           version=${GITHUB_REF_NAME#v}
           helm package charts/self-scaling --version "$version" --app-version "$version"
           helm push "self-scaling-$version.tgz" "oci://$REGISTRY/charts"
+
+  # The GitHub release comes last. It announces the version, so the images and the chart must exist by then.
+  programs:
+    needs: chart
+    runs-on: ubuntu-24.04
+    permissions: {contents: write}
+    steps:
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0}
+      - uses: actions/setup-go@v6
+        with: {go-version: "1.26", check-latest: true} # the tools need a newer Go than go.mod
+      - run: .ci/release-notes "${GITHUB_REF_NAME#v}" > "$RUNNER_TEMP/notes.md"
+      - run: make release NOTES="$RUNNER_TEMP/notes.md"
+        env:
+          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
+          TAP_TOKEN: ${{ secrets.TAP_TOKEN }} # may write to the Homebrew tap; without it, the cask is only in dist/
