@@ -11,7 +11,7 @@ CYCLONEDX := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.17.0
 
 # The build tags of all tests.
-TAGS := closedloop,compat,demo,e2e,gitops,load,measure,minio,page,prometheus,report,schemathesis
+TAGS := apiserver,closedloop,compat,demo,e2e,gitops,load,measure,minio,page,prometheus,release,report,schemathesis
 
 # The modules that make lint checks.
 LINTED ?= . test/gitops charts/images
@@ -24,15 +24,21 @@ BENCH ?= .
 # Where screenshots of the web page go.
 SHOTS ?= bin/page
 
+# With VERBOSE=, the tests on a cluster print only what fails, with its message first.
+VERBOSE ?= -v
+E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/e2e
+# The tests on a cluster that take long, or break what the others need. They are in the long tier.
+BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency)
+
 .DEFAULT_GOAL := help
-.PHONY: help test test-race test-compat test-minio test-prometheus test-report test-oracle test-gitops test-modules test-demo test-closed-loop test-page test-schemathesis load lint lint-python compare-chronos systems vulncheck sbom verify cluster cluster-down images images-twice e2e e2e-balance e2e-faults e2e-latency e2e-manual e2e-queues test-newest e2e-scale e2e-upgrade fuzz bench build demo generate snapshot release clean
+.PHONY: help demo build verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-race fuzz test-oracle test-prometheus test-release systems test-pause test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean
 
 ##@ Everyday
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} \
 		/^##@ / {printf "\n%s\n", substr($$0, 5)} \
-		/^[a-z0-9-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+		/^[a-z0-9-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 demo: ## show on recorded usage what self-scaling saves, into OUT=selfscale-demo
 	$(GO) run ./cmd/selfscale/demo --out $(OUT)
@@ -41,6 +47,10 @@ build: ## build all binaries into bin/, kubectl's plugin among them
 	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ $(dir $(wildcard ./cmd/*/main.go))
 	ln -sf selfscale bin/kubectl-selfscale
 	ln -sf selfscale bin/kubectl_complete-selfscale
+
+verify: lint test test-race ## what must pass before a commit is shared
+
+##@ The gate: .ci/run runs these for every change
 
 test: ## run the tests that need neither network nor server
 	$(GO) test ./...
@@ -57,9 +67,133 @@ lint: ## check form: gofmt, vet, staticcheck, go.mod, import arrows
 lint-python: ## check the types of test/chronos with mypy (installed on first use)
 	"$$(.ci/python mypy==2.5.0)" -m mypy --config-file test/chronos/mypy.ini test/chronos
 
-systems: ## check that the command line compiles for Windows and macOS, too
+test-compat: ## compare interfaces and stores with those of the releases, and try the program of go install
+	$(GO) test -count=1 -timeout 30m -tags compat ./test/compat
+
+test-chart: ## test the chart, the CRD, the builder of images, and Parquet against other readers
+	@set -ex; for module in test/chart test/crd charts/images schemas/columnar/compat; do $(GO) -C $$module test -count=1 -timeout 30m ./...; done
+
+test-closed-loop: ## run weeks against simulated pods; LOOP=-whole does so with the controller and all pipelines
+	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoop' ./cmd/selfscale/internal/serve -args $(LOOP)
+
+test-demo: ## run the demonstration and hold its figures to what is promised
+	$(GO) test -count=1 -timeout 30m -tags demo -v ./test/demo
+
+test-gitops: ## deploy under a floor with kubectl, Helm and Flux, on an API server with the chart's admission
+	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops .
+
+test-minio: ## run the store's suite against a real MinIO server
+	$(GO) test -count=1 -timeout 30m -tags minio -v ./test/minio/...
+
+test-page: ## drive the web UI in Chromium (installed if missing on Debian); screenshots go to SHOTS=bin/page
+	@.ci/need chromium
+	tools="$$($(GO) run ./test/cluster path)" && cd test/page && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 40m -tags page -v . -args -screenshots '$(abspath $(SHOTS))' $(PAGE)
+
+test-schemathesis: ## hold the REST interface to its own description, with requests that Schemathesis makes (installed on first use)
+	SCHEMATHESIS="$$(.ci/schemathesis)" $(GO) test -count=1 -timeout 20m -tags schemathesis -v -run '^TestSchemathesis' ./test/rest
+
+##@ The cluster tier: .ci/cluster runs these, as root on Debian
+
+cluster: ## run a real Kubernetes of one node, with ARGO=v4.1.4 or v3.7.18 (Debian, root)
+	@ARGO='$(ARGO)' $(GO) run ./test/cluster up
+
+images-twice: ## build the images again, and fail unless they are the same
+	@$(GO) run ./test/cluster reproduce
+
+e2e: ## run the tests on a real cluster: KUBECONFIG's, or that of make cluster
+	@[ -n "$$KUBECONFIG" ] || { $(MAKE) cluster && $(GO) run ./test/cluster keda; }
+	ARGO='$(ARGO)' $(E2E) -skip '$(BYHAND)'
+
+cluster-down: ## stop that cluster and remove all but its programs
+	@$(GO) run ./test/cluster down
+
+##@ The long tier: .ci/long runs these, or only those that it is given
+
+test-race: ## run make test under the race detector, or only the packages RACED (at most 60 minutes)
+	CGO_ENABLED=1 $(GO) test -race -timeout 60m $(or $(RACED),./...)
+
+fuzz: ## run every fuzz target for FUZZTIME=10s (at most 30 minutes)
+	@GO='$(GO)' FUZZTIME='$(FUZZTIME)' ./.ci/fuzz
+
+test-oracle: ## compare our model of the HPA with Kubernetes' own code (at most 30 minutes)
+	cd test/hpaoracle && $(GO) test -count=1 -timeout 30m ./...
+
+test-prometheus: ## read weeks of usage from Debian's Prometheus 2 and 3 and VictoriaMetrics (at most 30 minutes)
+	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH" $(GO) test -count=1 -tags prometheus -v -run '^TestServer' ./controller/cluster/prometheus ./cmd/selfscale/internal/report
+
+test-release: ## run GoReleaser for a tag, against a stand-in for GitHub (at most 30 minutes)
+	GOBIN='$(abspath bin)' $(GO) install $(GORELEASER)
+	$(GO) test -count=1 -timeout 30m -tags release ./test/release -args -goreleaser '$(abspath bin/goreleaser)'
+
+systems: ## check that the command line compiles for Windows and macOS, too (at most 30 minutes)
 	GOOS=windows $(GO) vet ./cmd/selfscale
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./cmd/selfscale
+
+test-pause: ## pause a thousand workloads on a real API server (at most 30 minutes)
+	$(GO) build -o bin/ ./cmd/selfscale
+	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run Pause . -args -selfscale '$(abspath bin/selfscale)'
+
+test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (at most 3 hours)
+	$(MAKE) test-closed-loop LOOP='-mixtures 200'
+
+test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Prometheus (at most 2 hours)
+	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH"; cd test/report && $(GO) test -count=1 -timeout 2h -tags report -v . -args -workloads '$(or $(WORKLOADS),25)'
+
+measure: ## measure training, the review and the store for large fleets (at most 3 hours)
+	$(GO) test -count=1 -timeout 3h -tags measure -v ./test/measure
+
+load: ## put the REST API under load, also while its store is down (about 15 minutes)
+	$(GO) test -count=1 -timeout 40m -tags load -v ./test/rest $(if $(LOAD),-args $(LOAD))
+
+test-newest: ## run test-oracle and test-gitops with Kubernetes 1.NEWEST=37.3, built from its sources (about 30 minutes)
+	@GO='$(GO)' .ci/newest '$(or $(NEWEST),37.3)'
+
+e2e-writer: ## check the writer of floors against the cluster's API server (at most 60 minutes)
+	@$(MAKE) cluster
+	KUBECONFIG="$$($(GO) run ./test/cluster kubeconfig)" $(GO) test -count=1 -tags apiserver -run '^TestServer' ./controller/cluster/bind
+
+e2e-manual: ## run the helm, kubectl, argo and curl lines of the manual, in each way to install (at most 60 minutes)
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestManual'
+
+e2e-faults: ## kill each part of a run in its midst (at most 60 minutes)
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestFaults'
+
+e2e-upgrade: ## install each release from a registry, upgrade it to HEAD, and roll back (at most 60 minutes)
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestUpgradeFromReleases'
+
+e2e-latency: ## send real requests in three rises, beside twins under the HPA alone (about 17 minutes)
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestLatency'
+
+e2e-queues: ## try the recipes for a queue and a model server, beside twins under KEDA alone (about 12 minutes)
+	@.ci/need redis-server && $(MAKE) cluster && $(GO) run ./test/cluster keda && $(GO) run ./test/cluster model
+	ARGO='$(ARGO)' $(E2E) -run '^TestQueues'
+
+e2e-balance: ## compare a replay with real autoscalers (at most 60 minutes)
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestBalance'
+
+e2e-scale: ## simulate a thousand workloads and ten thousand pods (at most 60 minutes)
+	@$(MAKE) cluster
+	KWOK="$$($(GO) run ./test/cluster kwok)" ARGO='$(ARGO)' $(E2E) -run '^TestScale'
+
+##@ In no tier: tools, and checks that need your own data or the internet
+
+test-modules: test-chart test-oracle ## run the tests of all modules below this one that need no server
+
+images: ## build the images without a registry, and import them into that cluster
+	@$(GO) run ./test/cluster images
+
+bench: ## run the benchmarks whose names match BENCH=.
+	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
+
+compare-chronos: ## our forecasts beside those of Chronos-2 on DATA=series.csv (installs PyTorch, downloads the model)
+	@mkdir -p bin/chronos
+	$(GO) run ./cmd/selfscale backtest --data '$(or $(DATA),$(error DATA must name a file of series))' --origins $(or $(ORIGINS),4) --export bin/chronos/windows
+	"$(or $(PYTHON),$$(.ci/python chronos-forecasting==3.0.0))" test/chronos/compare.py --answers bin/chronos/answers bin/chronos/windows
 
 vulncheck: ## look up known weaknesses of what the programs call (needs the network)
 	$(GO) run $(GOVULNCHECK) ./cmd/...
@@ -68,117 +202,6 @@ sbom: ## list the libraries in each program, as CycloneDX in bin/sbom (needs the
 	@mkdir -p bin/sbom
 	@set -e; for main in cmd/*/main.go; do program=$$(basename $$(dirname $$main)); echo "bin/sbom/$$program.cdx.json"; \
 		$(GO) run $(CYCLONEDX) app -json -licenses -std -main cmd/$$program -output bin/sbom/$$program.cdx.json .; done
-
-verify: lint test test-race ## what must pass before a commit is shared
-
-##@ Slower checks
-
-test-race: ## run the same tests under the race detector, or those of the packages RACED
-	CGO_ENABLED=1 $(GO) test -race -timeout 60m $(or $(RACED),./...)
-
-test-compat: ## compare interfaces and stores with those of the releases, and try the program of go install
-	$(GO) test -count=1 -timeout 30m -tags compat ./test/compat
-
-test-minio: ## run the store's suite against a real MinIO server, built on first use
-	$(GO) test -count=1 -timeout 30m -tags minio -v ./test/minio/...
-
-test-prometheus: ## measure weeks through Debian's Prometheus 2 and 3 and VictoriaMetrics
-	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH" $(GO) test -count=1 -tags prometheus -v -run '^TestServer' ./controller/cluster/prometheus ./cmd/selfscale/internal/report
-
-test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Debian's Prometheus
-	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH"; cd test/report && $(GO) test -count=1 -timeout 2h -tags report -v . -args -workloads '$(or $(WORKLOADS),25)'
-
-test-oracle: ## compare our HPA with Kubernetes' own (builds parts of Kubernetes)
-	cd test/hpaoracle && $(GO) test -count=1 -timeout 30m ./...
-
-test-gitops: ## deploy under a floor with kubectl, Helm and Flux, on an API server with the chart's admission
-	tools="$$(ARGO='$(ARGO)' $(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops .
-
-test-newest: ## by hand: test-oracle and test-gitops with Kubernetes 1.NEWEST=37.3, which takes half an hour to build
-	@GO='$(GO)' .ci/newest '$(or $(NEWEST),37.3)'
-
-test-modules: ## run the tests of the modules below this one that have their own go.mod
-	@set -e; for mod in $$(git ls-files '*/go.mod' ':!test/cluster/tools'); do dir=$${mod%/go.mod}; \
-		echo "# $$dir"; (cd $$dir && $(GO) test -count=1 -timeout 30m ./...); done
-
-test-demo: ## run the demonstration and hold its figures to what is promised
-	$(GO) test -count=1 -timeout 30m -tags demo -v ./test/demo
-
-test-closed-loop: ## run weeks against simulated real pods; by hand also LOOP='-mixtures 200' or LOOP=-whole
-	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoop' ./cmd/selfscale/internal/serve -args $(LOOP)
-
-test-page: ## drive the web page in Chromium (installed if missing on Debian); screenshots go to SHOTS=bin/page
-	@.ci/need chromium
-	tools="$$(ARGO='$(ARGO)' $(GO) run ./test/cluster path)" && cd test/page && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 40m -tags page -v . -args -screenshots '$(abspath $(SHOTS))' $(PAGE)
-
-test-schemathesis: ## hold the REST interface to its own description, with requests that Schemathesis makes (installed on first use)
-	SCHEMATHESIS="$$(.ci/schemathesis)" $(GO) test -count=1 -timeout 20m -tags schemathesis -v -run '^TestSchemathesis' ./test/rest
-
-compare-chronos: ## by hand: our forecasts beside those of Chronos-2 on DATA=series.csv (installs PyTorch, downloads the model)
-	@mkdir -p bin/chronos
-	$(GO) run ./cmd/selfscale backtest --data '$(or $(DATA),$(error DATA must name a file of series))' --origins $(or $(ORIGINS),4) --export bin/chronos/windows
-	"$(or $(PYTHON),$$(.ci/python chronos-forecasting==3.0.0))" test/chronos/compare.py --answers bin/chronos/answers bin/chronos/windows
-
-load: ## by hand: the REST interface's program under load, and without a store, for 15 minutes
-	$(GO) test -count=1 -timeout 40m -tags load -v ./test/rest $(if $(LOAD),-args $(LOAD))
-
-cluster: ## run a real Kubernetes of one node, with ARGO=v4.1.4 or v3.7.18 (Debian, root)
-	@ARGO='$(ARGO)' $(GO) run ./test/cluster up
-
-cluster-down: ## stop that cluster and remove all but its programs
-	@$(GO) run ./test/cluster down
-
-images: ## build the images without a registry, and import them into that cluster
-	@$(GO) run ./test/cluster images
-
-images-twice: ## build the images again, and fail unless they are the same
-	@$(GO) run ./test/cluster reproduce
-
-# The tests by hand take long, or break what the others need.
-# With VERBOSE=, only what fails is printed, with its message first.
-VERBOSE ?= -v
-E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/e2e
-BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency)
-
-e2e: ## run the tests on a real cluster: KUBECONFIG's, or that of make cluster
-	@[ -n "$$KUBECONFIG" ] || { $(MAKE) cluster && $(GO) run ./test/cluster keda; }
-	ARGO='$(ARGO)' $(E2E) -skip '$(BYHAND)'
-
-e2e-faults: ## by hand: kill each part of a run in its midst, on the cluster of make cluster
-	@$(MAKE) cluster
-	ARGO='$(ARGO)' $(E2E) -run '^TestFaults'
-
-e2e-balance: ## by hand: compare a replay with real autoscalers, for most of an hour
-	@$(MAKE) cluster
-	ARGO='$(ARGO)' $(E2E) -run '^TestBalance'
-
-e2e-latency: ## by hand: real requests in three rises, beside twins under the HPA alone, for 17 minutes
-	@$(MAKE) cluster
-	ARGO='$(ARGO)' $(E2E) -run '^TestLatency'
-
-e2e-queues: ## by hand: the recipes for a queue and a model server, beside twins under KEDA alone, for 12 minutes
-	@.ci/need redis-server && $(MAKE) cluster && $(GO) run ./test/cluster keda && $(GO) run ./test/cluster model
-	ARGO='$(ARGO)' $(E2E) -run '^TestQueues'
-
-e2e-manual: ## by hand: the helm, kubectl, argo and curl lines of the manual, in each way to install
-	@$(MAKE) cluster
-	ARGO='$(ARGO)' $(E2E) -run '^TestManual'
-
-e2e-scale: ## by hand: a thousand components and ten thousand pods, simulated
-	@$(MAKE) cluster
-	KWOK="$$($(GO) run ./test/cluster kwok)" ARGO='$(ARGO)' $(E2E) -run '^TestScale'
-
-e2e-upgrade: ## by hand: install each release from a registry, upgrade it to HEAD, and roll back
-	@$(MAKE) cluster
-	ARGO='$(ARGO)' $(E2E) -run '^TestUpgradeFromReleases'
-
-fuzz: ## run every fuzz target for FUZZTIME=10s
-	@GO='$(GO)' FUZZTIME='$(FUZZTIME)' ./.ci/fuzz
-
-bench: ## run the benchmarks whose names match BENCH=.
-	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
-
-##@ Upkeep
 
 generate: ## make generated files again
 	$(GO) generate ./...

@@ -1,4 +1,4 @@
-# What must hold for each change. .ci/run has the longer checks, among them a real cluster.
+# What must hold for each change. nightly.yaml runs the slower tiers.
 name: CI
 on:
   push: {branches: [main]}
@@ -7,13 +7,15 @@ permissions: {contents: read}
 jobs:
   verify:
     runs-on: ubuntu-24.04
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with: {go-version: "1.26", check-latest: true} # the tools need a newer Go than go.mod
-      - run: make test
-      - run: make lint
-      - run: make test-compat
+      - uses: mamba-org/setup-micromamba@v2 # for prebuilt Kubernetes, Helm and MinIO
+      # The key for Debian's package of etcd.
+      - run: sudo apt-get update && sudo apt-get install --yes debian-archive-keyring
+      - run: .ci/run
   demonstration:
     strategy:
       matrix: {os: [macos-15, windows-2025]}
