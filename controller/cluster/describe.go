@@ -34,6 +34,20 @@ type Description struct {
 	Queue   string
 	// Left says why Setup is not all that decides, or is "".
 	Left string
+	// Conflict says why an installation would set no floor, or is "". See [Owner].
+	Conflict string
+	// Object is the one that Kind and Name name. It is nil if only KEDA's HorizontalPodAutoscaler is known.
+	Object *unstructured.Unstructured
+	// Loads has the targets of Metrics.
+	Loads []LoadTarget
+}
+
+// LoadTarget is the target for each pod of a metric that is a load.
+type LoadTarget struct {
+	Name   string
+	Target float64
+	// Field is its path in the object that people change, or "".
+	Field string
 }
 
 // Describe returns the autoscaler of a workload, or nil if the user has none. Requests are those of
@@ -44,7 +58,8 @@ func (s *Autoscalers) Describe(target Ref, requests schemas.Requests) *Descripti
 
 // DescribeAs is [Autoscalers.Describe] with the metricKind of a policy.
 func (s *Autoscalers) DescribeAs(target Ref, requests schemas.Requests, metricKind string) *Description {
-	users := s.Owner(target, requests).Users
+	scaledBy := s.Owner(target, requests)
+	users := scaledBy.Users
 	if len(users) == 0 {
 		return nil
 	}
@@ -59,14 +74,26 @@ func (s *Autoscalers) DescribeAs(target Ref, requests schemas.Requests, metricKi
 	case owner != nil:
 		d.Keeper = owner.Kind + "/" + owner.Name
 	}
+	if d.Kind == user.Object.GetKind() {
+		d.Object, d.Conflict = user.Object, scaledBy.Conflict
+	}
 	alone := NewAutoscalers()
 	alone.Add(user.Resource, d.read(user))
 	setup, _ := alone.Setup(target, requests, nil)
 	d.Setup = *setup
 	others := slices.DeleteFunc(s.triggers(target, metricKind), func(t trigger) bool { return strings.Contains(t.Name, ofContainer) })
 	d.Triggers, d.Metrics, d.Queue = others.describe(s.scaledObject(target)), others.metrics(), others.queue()
-	if d.Triggers != nil && d.Triggers.Unknown != "" {
-		d.Left = "it also scales on " + d.Triggers.Unknown
+	for _, t := range others {
+		if t.kind == schemas.KindLoad {
+			d.Loads = append(d.Loads, LoadTarget{t.Name, t.Target, t.field})
+		}
+	}
+	switch {
+	case d.Triggers == nil:
+	case d.Object == nil && (d.MinReplicas == 1 || d.Triggers.Unknown != ""): // KEDA writes 1 for 0
+		d.Left = "only its ScaledObject says what its triggers measure, and whether it scales to zero"
+	case d.Triggers.Unknown != "":
+		d.Left = fmt.Sprintf("it scales on %s, and %s", d.Triggers.Unknown, others.unknown(d.Triggers.Unknown))
 	}
 	d.Vertical = s.vertical(target, nil, schemas.Requests{schemas.CPU: 1, schemas.Memory: 1}) != ""
 	if len(users) > 1 {

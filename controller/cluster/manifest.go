@@ -31,38 +31,48 @@ const MaxManifests = 64 << 20
 // ReadManifests reads the autoscalers in YAML or JSON, such as the output of "kubectl get hpa -A -o
 // yaml". It ignores other objects. Skipped has an error for each object that is left out.
 func ReadManifests(r io.Reader) (all *Autoscalers, skipped []error, err error) {
+	all = NewAutoscalers()
+	skipped, err = ReadObjects(r, all.Admit)
+	if err != nil {
+		return nil, nil, err
+	}
+	return all, skipped, nil
+}
+
+// ReadObjects calls admit for each object in YAML or JSON, also for those in lists. Skipped has the
+// errors of admit, and one for each document that is no object.
+func ReadObjects(r io.Reader, admit func(*unstructured.Unstructured) error) (skipped []error, err error) {
 	data, err := io.ReadAll(io.LimitReader(r, MaxManifests+1))
 	if err != nil {
-		return nil, nil, schemas.WithCode(schemas.CodeInvalidConfig, err)
+		return nil, schemas.WithCode(schemas.CodeInvalidConfig, err)
 	}
 	if len(data) > MaxManifests {
-		return nil, nil, schemas.Errorf(schemas.CodeInvalidData, "must have at most %d MiB, but has more", MaxManifests>>20)
+		return nil, schemas.Errorf(schemas.CodeInvalidData, "must have at most %d MiB, but has more", MaxManifests>>20)
 	}
-	all = NewAutoscalers()
 	documents := yaml.NewYAMLReader(bufio.NewReader(transform.NewReader(bytes.NewReader(data), unicode.BOMOverride(transform.Nop))))
 	const mostSkipped = 1000
 	for n := 1; len(skipped) < mostSkipped; n++ {
 		text, err := documents.Read()
 		if errors.Is(err, io.EOF) {
-			return all, skipped, nil
+			return skipped, nil
 		}
 		for decoder := yaml.NewYAMLOrJSONDecoder(bytes.NewReader(text), 4096); err == nil; {
 			var raw json.RawMessage
 			var object map[string]any
 			if err = decoder.Decode(&raw); err == nil && len(raw) > 0 {
 				err = kjson.Unmarshal(raw, &object)
-				skipped = append(skipped, all.admitAll(object)...)
+				skipped = append(skipped, admitAll(object, admit)...)
 			}
 		}
 		if !errors.Is(err, io.EOF) {
 			skipped = append(skipped, fmt.Errorf("must have Kubernetes objects in YAML or JSON: document %d: %s", n, Printable(err.Error())))
 		}
 	}
-	return nil, nil, schemas.Errorf(schemas.CodeInvalidData, "must have fewer than %d broken objects, but has more: %w", mostSkipped, skipped[0])
+	return nil, schemas.Errorf(schemas.CodeInvalidData, "must have fewer than %d broken objects, but has more: %w", mostSkipped, skipped[0])
 }
 
 // admitAll adds an object, or those of a list.
-func (s *Autoscalers) admitAll(object map[string]any) (skipped []error) {
+func admitAll(object map[string]any, admit func(*unstructured.Unstructured) error) (skipped []error) {
 	o := &unstructured.Unstructured{Object: object}
 	items, _ := object["items"].([]any)
 	for _, item := range items {
@@ -70,17 +80,17 @@ func (s *Autoscalers) admitAll(object map[string]any) (skipped []error) {
 			if m["kind"] == nil { // as the API server lists them
 				m["kind"], m["apiVersion"] = strings.TrimSuffix(o.GetKind(), "List"), o.GetAPIVersion()
 			}
-			skipped = append(skipped, s.admitAll(m)...)
+			skipped = append(skipped, admitAll(m, admit)...)
 		}
 	}
-	if err := s.Admit(o); err != nil {
+	if err := admit(o); err != nil {
 		skipped = append(skipped, err)
 	}
 	return skipped
 }
 
-// Admit adds a HorizontalPodAutoscaler of any version, or a ScaledObject, as an API server would
-// have it. It changes the object to that end, and ignores other kinds.
+// Admit adds a HorizontalPodAutoscaler of any version, a ScaledObject or a VerticalPodAutoscaler, as
+// an API server would have it. It changes the object to that end, and ignores other kinds.
 func (s *Autoscalers) Admit(o *unstructured.Unstructured) (err error) {
 	a := &Autoscaler{Resource: HPAResource, Object: o}
 	switch o.GetKind() {
@@ -88,6 +98,9 @@ func (s *Autoscalers) Admit(o *unstructured.Unstructured) (err error) {
 		err = convertHPA(o)
 	case "ScaledObject":
 		a.Resource = ScaledObjectResource
+	case "VerticalPodAutoscaler":
+		s.Add(VPAResource, o)
+		return nil
 	default:
 		return nil
 	}
@@ -113,14 +126,25 @@ func (a *Autoscaler) admissible() error {
 			return fmt.Errorf("a name must be letters, digits, '-' and '.', but is %.253q", name)
 		}
 	}
-	most, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "maxReplicas")
-	if _, ok := number(o, "spec", "maxReplicas"); !ok && a.Resource == HPAResource {
-		return fmt.Errorf("maxReplicas must be a number up to %d, but is %s", schemas.MaxReplicas, Printable(fmt.Sprint(most)))
+	for _, field := range []string{"maxReplicas", "minReplicaCount", "maxReplicaCount", "idleReplicaCount"} {
+		value, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", field)
+		if _, ok := number(o, "spec", field); !ok && (value != nil || field == "maxReplicas" && a.Resource == HPAResource) {
+			return fmt.Errorf("%s must be a number without quotes, up to %d, but is %.40q", field, schemas.MaxReplicas, fmt.Sprint(value))
+		}
 	}
 	if b := a.Bounds(); b.Max < max(1, b.Min) {
 		return fmt.Errorf("the most replicas must be at least %d, but are %d", max(1, b.Min), b.Max)
 	}
 	return nil
+}
+
+// NameOf returns the component of a workload whose pods have some labels, as an installation with the
+// default presets names it if no other workload has the same labels.
+func NameOf(workload Ref, labels map[string]string) schemas.ComponentID {
+	if id, ok := match(Presets(), workload.Namespace, labels); ok {
+		return id
+	}
+	return schemas.ComponentID{Namespace: workload.Namespace, Service: short(cmp.Or(service(Presets(), labels), workload.Name)), Component: short(workload.Name)}
 }
 
 // convertHPA makes a HorizontalPodAutoscaler one of autoscaling/v2, with the default metric.

@@ -40,6 +40,7 @@ var manifestCases = []struct{ name, text, want string }{
 	{"beside a broken document", "a: [\n---\n" + manifestOf("v2", "name: a", ""), "map[cpu:0.8] [must have Kubernetes objects in YAML or JSON: document 1"},
 	{"two of one workload", manifestOf("v2", "name: a", "") + "---\n" + manifestOf("v2", "name: b", ""), "it has several autoscalers"},
 	{"a path for a name", manifestOf("v2", "name: a, namespace: ../b", ""), `a name must be letters, digits, '-' and '.', but is "../b"`},
+	{"bounds in quotes", "kind: ScaledObject\nmetadata: {name: a}\nspec: {scaleTargetRef: {name: api}, maxReplicaCount: '12'}", "maxReplicaCount must be a number without quotes"},
 	{"crossed bounds", manifestOf("v2", "name: a", "minReplicas: 12"), "must be at least 12, but are 9"},
 }
 
@@ -79,4 +80,61 @@ func FuzzReadManifests(f *testing.F) {
 			}
 		}
 	})
+}
+
+// scaledObject describes a ScaledObject with more fields in its metadata and its spec.
+func scaledObject(t *testing.T, metadata, spec, metricKind string) *cluster.Description {
+	t.Helper()
+	all, skipped, err := cluster.ReadManifests(strings.NewReader(fmt.Sprintf("kind: ScaledObject\nmetadata: {name: a, %s}\nspec: {scaleTargetRef: {name: api}, %s}", metadata, spec)))
+	if err != nil || skipped != nil {
+		t.Fatal(err, skipped)
+	}
+	return all.DescribeAs(all.Targets()[0], nil, metricKind)
+}
+
+func TestEachScalerHasItsOwnKeyAndDefault(t *testing.T) {
+	for trigger, want := range map[string]float64{
+		"type: pulsar, metadata: {msgBacklogThreshold: '35'}":                                    35,
+		"type: activemq, metadata: {targetQueueSize: '7'}":                                       7,
+		"type: azure-eventhub, metadata: {}":                                                     64,
+		"type: apache-kafka, metadata: {topic: t}":                                               10,
+		"type: selenium-grid, metadata: {nodeMaxSessions: '4'}":                                  1,
+		"type: redis-streams, metadata: {consumerGroup: g, lagCount: '9', streamLength: '50'}":   9,
+		"type: redis-streams, metadata: {pendingEntriesCount: '9', streamLength: '50'}":          50,
+		"type: aws-sqs-queue, metadata: {queueLengthFromEnv: LENGTH}":                            0,
+		"type: aws-sqs-queue, metadata: {queueLength: 30}":                                       0,
+		"type: rabbitmq, metricType: Value, metadata: {mode: QueueLength, value: '30'}":          0,
+		"type: rabbitmq, metadata: {mode: ExpectedQueueConsumptionTime, value: '30', host: mq1}": 0,
+	} {
+		if d := scaledObject(t, "", "triggers: [{"+trigger+"}]", ""); d.Triggers.Queue != want || (d.Left == "") != (want > 0) {
+			t.Errorf("%s: the target is %v (%s), want %v", trigger, d.Triggers.Queue, d.Left, want)
+		}
+	}
+}
+
+func TestMetricKindDecidesOnlyWhatIsNotCertain(t *testing.T) {
+	query := func(text string) string {
+		return fmt.Sprintf("triggers: [{type: prometheus, metadata: {threshold: '8', query: %q}}]", text)
+	}
+	for spec, want := range map[string]float64{
+		query("sum(frobnication)"): 8,
+		query("a") + ", advanced: {scalingModifiers: {formula: a, target: '3'}}": 3,
+		query("histogram_quantile(0.9, rate(x_bucket[2m]))"):                     0,
+		query("max(checkout_latency)"):                                           0,
+		query("sum(wanted_replicas)"):                                            0,
+	} {
+		if d := scaledObject(t, "", spec, schemas.KindLoad); d.Triggers.Target != want {
+			t.Errorf("%s: the load has the target %v, want %v", spec, d.Triggers.Target, want)
+		}
+	}
+}
+
+func TestAManifestHasTheConflictsOfACluster(t *testing.T) {
+	const trigger = "triggers: [{type: kafka, metadata: {}}]"
+	if d := scaledObject(t, "annotations: {autoscaling.keda.sh/paused: 'true'}", trigger, ""); !strings.Contains(d.Conflict, "paused") {
+		t.Errorf("a pause gives the conflict %q", d.Conflict)
+	}
+	if d := scaledObject(t, "", trigger+", minReplicaCount: 2, idleReplicaCount: 0", ""); !strings.Contains(d.Conflict, "idleReplicaCount") {
+		t.Errorf("an idleReplicaCount gives the conflict %q", d.Conflict)
+	}
 }

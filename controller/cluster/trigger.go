@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -20,9 +21,14 @@ type trigger struct {
 	meaning
 	of       *Autoscaler
 	average  Average
+<<<<<<< Updated upstream
 	replicas int32 // by which the usage was multiplied
 	// resting means that the autoscaler left that number as it was, see [OfExistingPods].
 	resting bool
+=======
+	field    string // the path of its target in the object that people change, or ""
+	replicas int32  // by which the usage was multiplied
+>>>>>>> Stashed changes
 }
 
 // triggers are those of a workload.
@@ -50,13 +56,19 @@ func (s *Autoscalers) triggers(target Ref, stated string) (out triggers) {
 			}
 			t := trigger{
 				Metric:  schemas.Metric{Name: metricName(name), Target: perPod(target.AverageUtilization, target.AverageValue), Usage: h.total(i, name)},
+<<<<<<< Updated upstream
 				meaning: meaningOfNames(names), of: a, average: averageOf(m), replicas: h.Status.CurrentReplicas,
 				resting: h.Status.CurrentReplicas == h.Status.DesiredReplicas,
+=======
+				meaning: meaningOfNames(names, false), of: a, average: averageOf(m), replicas: h.Status.CurrentReplicas,
+>>>>>>> Stashed changes
 			}
-			if m.External != nil && (underKEDA(a.Object) || triggerNumber.MatchString(name)) {
-				t.meaning = meaningOfTrigger(scaled.trigger(name), stated)
-			} else if m.ContainerResource == nil {
+			switch {
+			case m.External != nil && (underKEDA(a.Object) || triggerNumber.MatchString(name)):
+				t.meaning, t.field = scaled.explain(name, stated)
+			case m.ContainerResource == nil:
 				t.meaning = t.overruled(name, stated)
+				t.field = fmt.Sprintf("/spec/metrics/%d/%s/target/averageValue", i, strings.ToLower(string(m.Type)))
 			}
 			out = append(out, t)
 		}
@@ -66,7 +78,7 @@ func (s *Autoscalers) triggers(target Ref, stated string) (out triggers) {
 	}
 	for i := range out {
 		if t := &out[i]; t.kind == schemas.KindLoad && !t.forEachPod() {
-			t.meaning = meaning{"", "its target is not a value for each pod (AverageValue)"}
+			t.meaning = meaning{why: "its target is not a value for each pod (AverageValue)"}
 		}
 	}
 	return out
@@ -85,31 +97,50 @@ func (s *Autoscalers) scaledObject(target Ref) *Autoscaler {
 	return nil
 }
 
-// trigger returns the trigger of a ScaledObject that a metric is named after. Both may be nil.
-func (a *Autoscaler) trigger(metric string) map[string]any {
-	if m := triggerNumber.FindStringSubmatch(metric); m != nil && a != nil {
-		if i, err := strconv.Atoi(m[1]); err == nil && i < len(a.metrics()) {
-			return a.metrics()[i]
+// composite is the name of the one metric that KEDA makes of all triggers if there is a formula.
+const composite = "composite-metric"
+
+// explain returns the meaning of a metric that KEDA has made of a ScaledObject, which may be nil, and the
+// path of its target in that object.
+func (a *Autoscaler) explain(metric, stated string) (m meaning, field string) {
+	if a == nil {
+		return meaningOfTrigger(nil, stated), ""
+	}
+	triggers := a.metrics()
+	if metric == composite {
+		return unknown("it is the result of the formula in scalingModifiers").overruled(fmt.Sprint(triggers), stated), "/spec/advanced/scalingModifiers/target"
+	}
+	if number := triggerNumber.FindStringSubmatch(metric); number != nil {
+		if i, err := strconv.Atoi(number[1]); err == nil && i < len(triggers) {
+			if _, key := targetOf(triggers[i]); key != "" {
+				field = fmt.Sprintf("/spec/triggers/%d/metadata/%s", i, key)
+			}
+			return meaningOfTrigger(triggers[i], stated), field
 		}
 	}
-	return nil
+	return meaningOfTrigger(nil, stated), ""
 }
 
-// ownTriggers reads the targets of a ScaledObject, which each type of trigger has under another key.
+// ownTriggers returns the metrics that KEDA would make of a ScaledObject.
 func (a *Autoscaler) ownTriggers(stated string) (out triggers) {
-	for i, m := range a.metrics() {
-		kind, said := texts(m)["type"], texts(m, "metadata")
-		if slices.Contains(schemas.PodResources(), schemas.Resource(kind)) {
-			continue
+	add := func(name string, target float64, metricType string) {
+		t := trigger{Metric: schemas.Metric{Name: metricName(name)}, of: a}
+		if metricType != "Value" {
+			t.Target = target
 		}
-		t := trigger{Metric: schemas.Metric{Name: metricName(fmt.Sprintf("s%d-%s", i, kind))}, meaning: meaningOfTrigger(m, stated), of: a}
-		_, formula, _ := unstructured.NestedFieldNoCopy(a.Object.Object, "spec", "advanced", "scalingModifiers", "formula")
-		for _, key := range []string{"threshold", "value", "targetValue", "targetMetricValue", "targetQueryValue", "queryValue", "queueLength", "listLength", "lagThreshold", "messageCount"} {
-			if v, err := strconv.ParseFloat(said[key], 64); err == nil && texts(m)["metricType"] != "Value" && !formula {
-				t.Target = cmp.Or(t.Target, v)
-			}
-		}
+		t.meaning, t.field = a.explain(name, stated)
 		out = append(out, t)
+	}
+	if modifiers := texts(a.Object.Object, "spec", "advanced", "scalingModifiers"); modifiers["formula"] != "" {
+		target, _ := strconv.ParseFloat(modifiers["target"], 64) // 0 is unknown
+		add(composite, target, modifiers["metricType"])
+		return out
+	}
+	for i, m := range a.metrics() {
+		if kind := texts(m)["type"]; !slices.Contains(schemas.PodResources(), schemas.Resource(kind)) {
+			target, _ := targetOf(m)
+			add(fmt.Sprintf("s%d-%s", i, kind), target, texts(m)["metricType"])
+		}
 	}
 	return out
 }
@@ -179,6 +210,18 @@ func (all triggers) describe(scaled *Autoscaler) *schemas.Triggers {
 		}
 	}
 	return out
+}
+
+// unknown says why the metric that no replay can follow is neither a load nor the one queue.
+func (all triggers) unknown(name string) string {
+	t := all[slices.IndexFunc(all, func(t trigger) bool { return Printable(t.Name) == name })]
+	switch {
+	case t.kind != schemas.KindQueue:
+		return t.why
+	case !t.forEachPod():
+		return "its target is not a known value for each pod (AverageValue)"
+	}
+	return "a replay follows one queue only"
 }
 
 // stated returns what the policy of a component says about its load. One that is not valid says nothing.

@@ -18,14 +18,27 @@ type Container struct {
 	// Requests, Limits and GPUs are the newest ones.
 	Requests, Limits schemas.Requests
 	GPUs             float64
+	// Resized is a time by which the last pod with other requests had gone, to a day. It is zero if
+	// there was none.
+	Resized time.Time
 	// MemoryPeak is in bytes, 0 if it is unknown.
 	MemoryPeak float64
-	// Watched says that restarts are known, and Killed that one was for lack of memory.
-	Watched, Killed bool
+	// Watched says that memory and restarts are known up to the end, and the cause of each restart.
+	// Killed says that one was for lack of memory, and Restarted that one has no known cause.
+	Watched, Killed, Restarted bool
 }
 
-// Containers returns those of each component by their names, for the whole days between two times.
-// Init containers are not among them.
+// The answers about containers.
+const (
+	ofRequests = iota
+	ofLimits
+	ofPeaks
+	ofReasons
+	ofRestarts
+)
+
+// Containers returns those of each component by their names, for the whole days before a time that
+// reach back to another one. Init containers are not among them.
 func (s *Source) Containers(ctx context.Context, from, to time.Time) (map[schemas.ComponentID]map[string]*Container, error) {
 	names, err := s.named(ctx)
 	if err != nil {
@@ -33,59 +46,89 @@ func (s *Source) Containers(ctx context.Context, from, to time.Time) (map[schema
 	}
 	const day = 24 * time.Hour
 	r := &reader{Source: s, names: names}
-	ask := func(function, metric, labels string, at time.Time) question {
-		return question{fmt.Sprintf(`max by (%s, resource) (%s(%s{%s%s%s}[1d]))`, byContainer, function, metric, ofContainers, labels, s.matchers()), at, at, interval}
-	}
 	out := map[schemas.ComponentID]map[string]*Container{}
-	for at := to; at.After(from); at = at.Add(-day) {
+	// The last minutes come first, because they have the pods that run now.
+	for at, window := to, schemas.DefaultStep; at.After(from); window = day {
+		ask := func(function, metric string) question {
+			return question{fmt.Sprintf(`max by (%s, resource, reason) (%s(%s{%s%s}[%s]))`, byContainer, function, metric, ofContainers, s.matchers(), promDuration(window)), at, at, interval}
+		}
 		answers, err := s.askAll(ctx, []question{
-			ask("last_over_time", "kube_pod_container_resource_requests", "", at),
-			ask("last_over_time", "kube_pod_container_resource_limits", "", at),
-			ask("max_over_time", "container_memory_working_set_bytes", "", at),
-			ask("last_over_time", "kube_pod_container_status_restarts_total", "", at),
-			ask("max_over_time", "kube_pod_container_status_last_terminated_reason", `,reason="OOMKilled"`, at),
+			ofRequests: ask("last_over_time", "kube_pod_container_resource_requests"),
+			ofLimits:   ask("last_over_time", "kube_pod_container_resource_limits"),
+			ofPeaks:    ask("max_over_time", "container_memory_working_set_bytes"),
+			ofReasons:  ask("max_over_time", "kube_pod_container_status_last_terminated_reason"),
+			ofRestarts: ask("max_over_time", "kube_pod_container_status_restarts_total"),
 		})
 		if err != nil {
 			return nil, err
 		}
-		newer := maps.Clone(out) // their requests are known
-		for i, answer := range answers {
-			for _, x := range answer {
-				id, name := r.byName(keyOf(x.Metric, "pod")), string(x.Metric["container"])
-				if len(x.Values) == 0 || id == (schemas.ComponentID{}) || i < 2 && newer[id] != nil {
-					continue
-				}
-				if i == 0 && out[id] == nil {
-					out[id] = map[string]*Container{}
-				}
-				if i == 0 && out[id][name] == nil {
-					out[id][name] = &Container{Requests: schemas.Requests{}, Limits: schemas.Requests{}}
-				}
-				if c := out[id][name]; c != nil {
-					c.take(i, x)
-				}
-			}
+		r.addContainers(out, answers, at, window < day)
+		if window == day {
+			at = at.Add(-day)
 		}
 	}
 	return out, nil
 }
 
-// take adds a series of an answer in [Source.Containers].
-func (c *Container) take(answer int, x *model.SampleStream) {
-	r, v := schemas.Resource(x.Metric["resource"]), orZero(float64(x.Values[0].Value))
-	switch answer {
-	case 0:
-		if c.Requests[r] = max(c.Requests[r], v); strings.HasSuffix(string(r), "_gpu") { // such as nvidia_com_gpu
-			c.GPUs = c.Requests[r]
+// addContainers adds the answers about a period that ends at a time. Later periods have been added.
+// Latest says that there is none.
+func (r *reader) addContainers(all map[schemas.ComponentID]map[string]*Container, answers []model.Matrix, end time.Time, latest bool) {
+	known := maps.Clone(all) // the components whose containers and requests a later period has
+	explained := map[[3]model.LabelValue]bool{}
+	for answer, series := range answers {
+		for _, x := range series {
+			id, name := r.byName(keyOf(x.Metric, "pod")), string(x.Metric["container"])
+			if len(x.Values) == 0 || id == (schemas.ComponentID{}) {
+				continue
+			}
+			if answer == ofRequests && all[id] == nil {
+				all[id] = map[string]*Container{}
+			}
+			if (answer == ofRequests || answer == ofRestarts) && known[id] == nil && all[id] != nil && all[id][name] == nil {
+				all[id][name] = &Container{Requests: schemas.Requests{}, Limits: schemas.Requests{}}
+			}
+			c := all[id][name]
+			if c == nil {
+				for _, other := range all[id] {
+					if answer == ofRequests && other.Resized.IsZero() { // the pods had a container that has gone
+						other.Resized = end
+					}
+				}
+				continue
+			}
+			resource, v := schemas.Resource(x.Metric["resource"]), orZero(float64(x.Values[0].Value))
+			instance := [3]model.LabelValue{x.Metric["namespace"], x.Metric["pod"], x.Metric["container"]}
+			switch reason := string(x.Metric["reason"]); answer {
+			case ofRequests:
+				c.request(resource, v, end, known[id] == nil)
+			case ofLimits:
+				if known[id] == nil {
+					c.Limits[resource] = max(c.Limits[resource], v)
+				}
+			case ofPeaks:
+				c.MemoryPeak = max(c.MemoryPeak, v)
+			case ofReasons:
+				c.Killed = c.Killed || v > 0 && reason == "OOMKilled"
+				explained[instance] = explained[instance] || v > 0 && reason != "" && !strings.HasSuffix(reason, "Unknown")
+			case ofRestarts:
+				c.Restarted = c.Restarted || v > 0 && !explained[instance]
+				c.Watched = (c.Watched || latest && c.MemoryPeak > 0) && !c.Restarted
+			}
 		}
-	case 1:
-		c.Limits[r] = max(c.Limits[r], v)
-	case 2:
-		c.MemoryPeak = max(c.MemoryPeak, v)
-	case 3:
-		c.Watched = true
-	case 4:
-		c.Killed = c.Killed || v > 0
+	}
+}
+
+// request adds what a pod has requested in a period with an end. Newest says that no later period has a pod.
+func (c *Container) request(r schemas.Resource, v float64, end time.Time, newest bool) {
+	before, ok := c.Requests[r]
+	if ok && before != v && c.Resized.IsZero() {
+		c.Resized = end
+	}
+	if newest {
+		c.Requests[r] = max(before, v)
+	}
+	if strings.HasSuffix(string(r), "_gpu") { // such as nvidia_com_gpu
+		c.GPUs = c.Requests[r]
 	}
 }
 

@@ -97,7 +97,7 @@ func (s *Source) loads(ctx context.Context, queries map[schemas.ComponentID]stri
 			for _, id := range ids {
 				some.Go(func() error {
 					answer, err := s.askLoad(ctx, namespace, queries[id], v1.Range{Start: from, End: to, Step: interval}, patience)
-					*out[id] = loadOf(answer, err, from, int(to.Sub(from)/interval)+1)
+					*out[id] = loadOf(answer, missing(queries[id], err), from, int(to.Sub(from)/interval)+1)
 					return nil
 				})
 			}
@@ -130,11 +130,19 @@ func (s *Source) askLoad(ctx context.Context, namespace, query string, r v1.Rang
 	return nil, errors.New("has failed: Prometheus does not answer")
 }
 
-func loadOf(answer model.Matrix, err error, from time.Time, minutes int) load {
-	none := `must give one series, but gives none: check its labels, or add "or vector(0)" if there is none without work`
-	if err != nil {
-		none = err.Error()
+// missing says why a query has no value in a minute. Err is that of its answer.
+func missing(query string, err error) string {
+	const twoScrapes = 11 * time.Minute // of the slowest server that is supported
+	switch form, _ := promql.FormOf(query); {
+	case err != nil:
+		return err.Error()
+	case form.Shortest > 0 && form.Shortest < twoScrapes: // a 0 in its place would look like a valid load
+		return fmt.Sprintf("must give one series, but gives none: check its labels, and that its range [%s] is longer than two scrape intervals", model.Duration(form.Shortest))
 	}
+	return `must give one series, but gives none: check its labels, or add "or vector(0)" if there is none without work`
+}
+
+func loadOf(answer model.Matrix, none string, from time.Time, minutes int) load {
 	l := load{slices.Repeat(course{math.NaN()}, minutes), slices.Repeat([]string{none}, minutes)}
 	for _, x := range answer {
 		for _, p := range x.Values {

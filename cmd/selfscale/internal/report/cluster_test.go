@@ -100,7 +100,7 @@ func server(t *testing.T, queries *atomic.Int32) string {
 const anHour, aDay = 13, 11
 
 // ofContainers is the number of queries for the sizes of pods.
-const ofContainers = 14 * 5
+const ofContainers = 15 * 5
 
 // clusters are those of a server whose pods have the label cluster.
 const clusters = `{"metric":{"cluster":"eu-1"},"value":[0,"7"]}`

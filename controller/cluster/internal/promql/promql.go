@@ -15,25 +15,72 @@ import (
 // standard parses PromQL without the experimental syntax, which a server accepts only on request.
 var standard = parser.NewParser(parser.Options{})
 
-// Shape returns the metrics that a query reads, and whether it counts events: it has only rates of
-// counters, and neither a quotient nor a quantile of them. It reports false if it is no PromQL.
-func Shape(query string) (metrics []string, counts, ok bool) {
+// Form is what the syntax of a query says about its result.
+type Form struct {
+	// Metrics are the names of those that it reads.
+	Metrics []string
+	// Counters means that it reads only the rates of counters.
+	Counters bool
+	// Derived names a result that is no amount, such as "a quantile", or is "".
+	Derived string
+	// Partial means that the result is a mean, or has an upper bound.
+	Partial bool
+	// Shortest is its shortest range, or 0 if it has none.
+	Shortest time.Duration
+}
+
+// FormOf returns the form of a query. It reports false if the query is no PromQL.
+func FormOf(query string) (Form, bool) {
 	expr, err := standard.ParseExpr(query)
 	if err != nil {
-		return nil, false, false
+		return Form{}, false
 	}
-	counts = true
+	f := Form{Counters: len(parser.ExtractSelectors(expr)) > 0}
 	parser.Inspect(expr, func(n parser.Node, above []parser.Node) error {
+		f.Derived = cmp.Or(f.Derived, derived(n))
 		switch n := n.(type) {
 		case *parser.VectorSelector:
-			metrics = append(metrics, cmp.Or(nameOf(n), n.String()))
-			counts = counts && slices.ContainsFunc(above, calls("rate", "irate", "increase")) && !slices.ContainsFunc(above, calls("histogram_quantile", "histogram_avg", "histogram_fraction"))
-		case *parser.BinaryExpr:
-			counts = counts && (n.Op != parser.DIV || len(parser.ExtractSelectors(n.RHS)) == 0)
+			f.Metrics = append(f.Metrics, cmp.Or(nameOf(n), n.String()))
+			f.Counters = f.Counters && slices.ContainsFunc(above, calls("rate", "irate", "increase"))
+		case *parser.MatrixSelector:
+			f.Shortest = min(cmp.Or(f.Shortest, n.Range), n.Range)
+		case *parser.AggregateExpr:
+			f.Partial = f.Partial || n.Op == parser.AVG
+		case *parser.Call:
+			f.Partial = f.Partial || calls("clamp", "clamp_max")(n)
 		}
 		return nil
 	})
-	return metrics, counts, true
+	return f, true
+}
+
+// derived names the result of a part of a query if it is no amount.
+func derived(n parser.Node) string {
+	switch n := n.(type) {
+	case *parser.VectorSelector:
+		if slices.ContainsFunc(n.LabelMatchers, func(m *labels.Matcher) bool { return m.Name == "quantile" }) {
+			return "a quantile"
+		}
+	case *parser.AggregateExpr:
+		return map[parser.ItemType]string{parser.QUANTILE: "a quantile", parser.COUNT: "a number of series"}[n.Op]
+	case *parser.BinaryExpr:
+		if n.ReturnBool {
+			return "a condition"
+		}
+		if n.Op == parser.DIV && len(parser.ExtractSelectors(n.RHS)) > 0 {
+			return "a ratio"
+		}
+	case *parser.Call:
+		switch n.Func.Name {
+		case "histogram_quantile", "quantile_over_time":
+			return "a quantile"
+		case "histogram_avg", "histogram_fraction", "histogram_stddev":
+			return "a ratio"
+		case "absent", "absent_over_time", "present_over_time", "sgn":
+			return "a condition"
+		}
+	}
+	return ""
 }
 
 func calls(functions ...string) func(parser.Node) bool {
