@@ -21,14 +21,11 @@ type trigger struct {
 	meaning
 	of       *Autoscaler
 	average  Average
-<<<<<<< Updated upstream
 	replicas int32 // by which the usage was multiplied
 	// resting means that the autoscaler left that number as it was, see [OfExistingPods].
 	resting bool
-=======
-	field    string // the path of its target in the object that people change, or ""
-	replicas int32  // by which the usage was multiplied
->>>>>>> Stashed changes
+	// field is the path of its target in the object that people change, or "".
+	field string
 }
 
 // triggers are those of a workload.
@@ -56,12 +53,8 @@ func (s *Autoscalers) triggers(target Ref, stated string) (out triggers) {
 			}
 			t := trigger{
 				Metric:  schemas.Metric{Name: metricName(name), Target: perPod(target.AverageUtilization, target.AverageValue), Usage: h.total(i, name)},
-<<<<<<< Updated upstream
-				meaning: meaningOfNames(names), of: a, average: averageOf(m), replicas: h.Status.CurrentReplicas,
-				resting: h.Status.CurrentReplicas == h.Status.DesiredReplicas,
-=======
 				meaning: meaningOfNames(names, false), of: a, average: averageOf(m), replicas: h.Status.CurrentReplicas,
->>>>>>> Stashed changes
+				resting: h.Status.CurrentReplicas == h.Status.DesiredReplicas,
 			}
 			switch {
 			case m.External != nil && (underKEDA(a.Object) || triggerNumber.MatchString(name)):
