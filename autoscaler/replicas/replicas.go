@@ -120,12 +120,18 @@ const (
 	ClampNeverNeeded = "NeverNeeded" // down to somewhat more than was ever needed
 )
 
+// Lifetime returns the time after which a decision expires. It outlasts a lost run and the run after
+// that, which may take a whole interval until its deadline. The lead time is added, and at least a
+// minute for the clocks to differ.
+func Lifetime(interval, leadTime time.Duration) time.Duration {
+	return 3*interval + max(leadTime, time.Minute)
+}
+
 // Plan computes a decision. Its reason is one of FloorRaised, FloorLowered and
 // FloorKept where a forecast was used, and otherwise says why none was:
 // NoForecast, NoRequests, InvalidForecast or ForecastOutOfRange.
 //
-// The decision expires one interval after the end of its window, so that one
-// late run changes nothing and two missed ones give the operator's number back.
+// The decision lasts for its [Lifetime].
 func Plan(in Input) schemas.Decision {
 	d := schemas.Decision{
 		Component:   in.Component,
@@ -140,7 +146,7 @@ func Plan(in Input) schemas.Decision {
 		MinReplicas: in.Policy.MinReplicas,
 		MaxReplicas: in.Policy.MaxReplicas,
 	}
-	d.Expires = d.To.Add(in.Interval)
+	d.Expires = in.Now.Add(Lifetime(in.Interval, in.Policy.LeadTime))
 	d.PreviousReplicas, d.PreviousSince = standing(in.Previous, in.Policy.Mode, in.Now)
 	if d.PreviousSince != nil && d.PreviousSince.After(in.Now) {
 		// A clock was ahead. Until it is that late, nothing else would be old enough to change.

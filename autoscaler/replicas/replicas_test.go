@@ -324,7 +324,7 @@ func TestPlanKeepsTheWholeRecord(t *testing.T) {
 	})
 	want := schemas.Decision{
 		Component: web, Run: "run-7", Time: now, Policy: p,
-		From: now, To: now.Add(17 * time.Minute), Expires: now.Add(32 * time.Minute),
+		From: now, To: now.Add(17 * time.Minute), Expires: now.Add(47 * time.Minute),
 		Demands: []schemas.Demand{
 			{Resource: schemas.CPU, Statistic: schemas.Mean, Level: 0.8, Usage: 1.7, Bucket: now.Add(15 * time.Minute), Request: 0.5, Utilization: 0.7, UtilizationFrom: "default", Replicas: 5},
 			{Resource: schemas.Memory, Statistic: schemas.Mean, Level: 0.5, Usage: gib, Bucket: now, Request: gib, Utilization: 0.7, UtilizationFrom: "policy", Replicas: 2},

@@ -385,8 +385,8 @@ func TestAFloorComesAndGoes(t *testing.T) {
 			}
 			in.server.Writes()
 			in.mustInfer(monday.Add(time.Minute))
-			if writes := in.server.Writes(); len(writes) != 0 {
-				t.Fatalf("a run in which nothing changed wrote %v", writes)
+			if writes := in.server.Writes(); len(writes) != 1 || writes[0] != "PATCH horizontalpodautoscalers/web" {
+				t.Fatalf("a run in which nothing changed wrote %v, want only the renewal", writes)
 			}
 			tt.change(in)
 			in.server.Writes()

@@ -463,7 +463,7 @@ func TestANumberThatTheUserChangesWhileAFloorIsGivenBackStays(t *testing.T) {
 	}
 }
 
-func TestNothingIsWrittenWhereNothingChanged(t *testing.T) {
+func TestAnUnchangedFloorCostsOneWriteARun(t *testing.T) {
 	for _, tt := range []struct {
 		name, documents string
 		writes          int // of a new expiry
@@ -474,17 +474,14 @@ func TestNothingIsWrittenWhereNothingChanged(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			f := start(t, tt.documents)
-			for _, at := range []time.Duration{0, 15, 30} {
-				if st := f.bind(5, now.Add(at*time.Minute)); !st.IsSuccess() {
-					t.Fatal(st.Message())
+			f.mustBind(5, now)
+			f.server.Writes()
+			for _, at := range []time.Duration{15, 30, 45} {
+				f.mustBind(5, now.Add(at*time.Minute))
+				f.mustBind(5, now.Add(at*time.Minute)) // a repeated run writes nothing
+				if n := len(f.server.Writes()); n != tt.writes {
+					t.Errorf("%d writes after %d minutes, want %d", n, at, tt.writes)
 				}
-				if n := len(f.server.Writes()); at > 0 && n != 0 {
-					t.Errorf("%d writes after %d minutes, want none", n, at)
-				}
-			}
-			f.bind(5, now.Add(45*time.Minute))
-			if n := len(f.server.Writes()); n != tt.writes {
-				t.Errorf("%d writes when the expiry comes near, want %d", n, tt.writes)
 			}
 		})
 	}

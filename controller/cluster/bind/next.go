@@ -2,7 +2,6 @@ package bind
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -148,7 +147,7 @@ func (r record) hold(now time.Time) (record, outcome) {
 }
 
 func (r record) decide(w wish, now time.Time) (_ record, out outcome) {
-	d, until := w.decision, r.expires
+	d := w.decision
 	r.component, r.installation = d.Component.String(), cmp.Or(w.installation, r.installation)
 	r.floor = floorOf(d, r.live, now)
 	if w.whole != nil {
@@ -162,13 +161,6 @@ func (r record) decide(w wish, now time.Time) (_ record, out outcome) {
 	} else {
 		r.floor = r.above(r.least())
 		r, out = r.hold(now)
-	}
-	// A record that lasts for half of the time is enough. Otherwise every run would write to every
-	// autoscaler only to extend it.
-	kept := r
-	kept.expires = until
-	if until.Sub(now) >= r.expires.Sub(now)/2 && !until.After(r.expires) && !r.changes() && maps.Equal(kept.marks(), r.stored) {
-		return kept, out
 	}
 	return r, out
 }

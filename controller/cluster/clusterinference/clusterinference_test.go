@@ -290,7 +290,7 @@ func TestAFloorThatIsRefusedIsAnErrorAndTheOthersAreWritten(t *testing.T) {
 }
 
 func TestAnExpiredFloorIsGivenBackWithoutAForecast(t *testing.T) {
-	const expiry = 32 * time.Minute // two intervals and the lead time
+	const expiry = 47 * time.Minute // three intervals and the lead time
 	for _, tt := range []struct {
 		name    string
 		prepare func(*installation)
