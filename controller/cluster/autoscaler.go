@@ -452,7 +452,8 @@ func foreign(a *Autoscaler) string {
 		return fmt.Sprintf("%s is paused by its annotation %s", a, AnnotationPaused)
 	}
 	// Any other owner is treated like a tool that deploys the autoscaler.
-	if o := metav1.GetControllerOfNoCopy(a.Object); o != nil && a.UnderKEDA() {
+	if loan.CopiedByKEDA(a.Object) {
+		o := cmp.Or(metav1.GetControllerOfNoCopy(a.Object), &a.Object.GetOwnerReferences()[0])
 		return fmt.Sprintf("%s is kept by %s/%s", a, o.Kind, o.Name)
 	}
 	if _, ok := annotations[AnnotationContested]; ok {
@@ -506,12 +507,7 @@ func (a *Autoscaler) UnderKEDA() bool { return a.Resource == HPAResource && unde
 
 // underKEDA reports whether KEDA created an autoscaler for a ScaledObject.
 func underKEDA(o *unstructured.Unstructured) bool {
-	for _, owner := range o.GetOwnerReferences() {
-		if owner.Kind == "ScaledObject" {
-			return true
-		}
-	}
-	return o.GetLabels()[labelScaledObject] != "" || strings.HasPrefix(o.GetName(), "keda-hpa-")
+	return loan.CopiedByKEDA(o) || o.GetLabels()[labelScaledObject] != "" || strings.HasPrefix(o.GetName(), "keda-hpa-")
 }
 
 // vertical names the vertical autoscaler that changes the requests from which the number of

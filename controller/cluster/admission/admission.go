@@ -23,7 +23,7 @@ import (
 func Keep(old, o *unstructured.Unstructured, manager string, now time.Time) {
 	before, marks := old.GetAnnotations(), map[string]string{}
 	maps.Copy(marks, o.GetAnnotations())
-	if before[cluster.AnnotationOwned] != "" || copiedByKEDA(old) {
+	if before[cluster.AnnotationOwned] != "" || loan.CopiedByKEDA(old) {
 		return
 	}
 	if manager == cluster.FieldManager {
@@ -71,14 +71,4 @@ func Keep(old, o *unstructured.Unstructured, manager string, now time.Time) {
 		}
 	}
 	o.SetAnnotations(marks)
-}
-
-// copiedByKEDA reports whether the annotations are a copy of those of a ScaledObject.
-func copiedByKEDA(o *unstructured.Unstructured) bool {
-	for _, owner := range o.GetOwnerReferences() {
-		if owner.Kind == "ScaledObject" {
-			return true
-		}
-	}
-	return false
 }

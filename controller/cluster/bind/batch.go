@@ -32,7 +32,7 @@ func (j *job) key() string { return j.before.Object.GetNamespace() + "/" + j.bef
 // replacement has left. It ignores the HPA of a ScaledObject, to which KEDA copies the annotations.
 func marked(all *cluster.Autoscalers) []*cluster.Autoscaler {
 	return slices.DeleteFunc(all.All(), func(a *cluster.Autoscaler) bool {
-		return a.UnderKEDA() || !recorded(a) && !loan.Claimed(a.Object) && !slices.ContainsFunc(loan.Fields[:], func(f loan.Field) bool { return f.Lent(a.Object) })
+		return loan.CopiedByKEDA(a.Object) || !recorded(a) && !loan.Claimed(a.Object) && !slices.ContainsFunc(loan.Fields[:], func(f loan.Field) bool { return f.Lent(a.Object) })
 	})
 }
 

@@ -30,7 +30,7 @@ func forgetCopies(ctx context.Context, client *cluster.Client, namespaces []stri
 	if err != nil {
 		return err
 	}
-	list, wished := slices.DeleteFunc(all.All(), func(a *cluster.Autoscaler) bool { return !a.UnderKEDA() || !recorded(a) }), always(wish{verb: forget})
+	list, wished := slices.DeleteFunc(all.All(), func(a *cluster.Autoscaler) bool { return !loan.CopiedByKEDA(a.Object) || !recorded(a) }), always(wish{verb: forget})
 	_, err = work(ctx, client, pending(list, client.Installation, time.Time{}, wished), time.Time{}, wished)
 	return err
 }

@@ -3,9 +3,11 @@ package bind_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 )
 
@@ -37,6 +39,35 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minRe
 		}
 		if diff := cmp.Diff(before.Object["spec"], after.Object["spec"]); diff != "" {
 			t.Errorf("as %q: the spec is KEDA's (-before +after):\n%s", installation, diff)
+		}
+	}
+}
+
+// A team has left KEDA, and keeps the HPA that KEDA once made. No ScaledObject and no owner is left.
+func TestAnHPAFromKEDAGetsItsValuesBack(t *testing.T) {
+	for name, metadata := range map[string]string{
+		"keda-hpa-web": "name: keda-hpa-web, uid: hpa",
+		"web":          "name: web, uid: hpa, labels: {scaledobject.keda.sh/name: web}",
+	} {
+		for way, restore := range map[string]func(*fixture){
+			"expiry":    func(f *fixture) { f.reconcile(now.Add(2 * time.Hour)) },
+			"uninstall": (*fixture).uninstall,
+			"pause": func(f *fixture) {
+				if _, err := bind.Reconcile(t.Context(), f.client, now, all(cluster.Paused)); err != nil {
+					f.t.Fatal(err)
+				}
+			},
+		} {
+			t.Run(name+"/"+way, func(t *testing.T) {
+				f := start(t, workload("Deployment", both)+strings.Replace(userHPA, "name: web, uid: hpa", metadata, 1))
+				before := f.everything()
+				f.target = .68
+				f.mustBind(7, now)
+				restore(f)
+				if diff := cmp.Diff(before, f.everything()); diff != "" {
+					t.Errorf("afterwards all should be as before (-want +got):\n%s", diff)
+				}
+			})
 		}
 	}
 }

@@ -7,9 +7,11 @@
 package loan
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -234,4 +236,11 @@ func (f Field) Spell(marks map[string]string, written, own Value, by []string) {
 	case names != "":
 		marks[f.OwnMark()] += " " + names
 	}
+}
+
+// CopiedByKEDA reports whether an autoscaler belongs to a ScaledObject. KEDA copies the annotations of
+// the ScaledObject to it, so they are no record of its own fields. A name or a label does not tell,
+// because an HPA keeps both when its team leaves KEDA.
+func CopiedByKEDA(o *unstructured.Unstructured) bool {
+	return slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return r.Kind == "ScaledObject" })
 }
