@@ -1,3 +1,3 @@
-package clientset
+package cluster
 
 import _ "k8s.io/client-go/plugin/pkg/client/auth/oidc" // for kubeconfigs with auth-provider: oidc
