@@ -63,6 +63,7 @@ func TestPolicyAndWebhookAgree(t *testing.T) {
 		{"by one tool after the other", []step{same, applied("other", 2, 40, 60, 300), same}, "12 80 60", "2 60 300"},
 		{"new values", []step{applied("tool", 3, 40, 65, 200)}, "12 80 60", "3 65 200"},
 		{"higher values", []step{applied("tool", 20, 40, 90, 200)}, "20 90 60", "20 90 200"},
+		{"a lower target", []step{applied("tool", 2, 40, 35, 300)}, "12 35 60", "2 35 300"},
 		{"an echo", []step{applied("tool", 3, 40, 65, 200), applied("tool", 12, 40, 80, 60)}, "12 80 60", "3 65 200"},
 		{"no minimum", []step{same, applied("tool", 0, 40, 60, 300)}, "12 80 60", "1 60 300"},
 		{"a removed minimum", []step{patched(`{"spec":{"minReplicas":null}}`)}, "12 80 60", "1 60 300"},

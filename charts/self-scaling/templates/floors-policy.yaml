@@ -65,6 +65,9 @@ spec:
         {{ $v }}[0] >= 0 && {{ if ne $name "floor" }}{{ $v }}[1] >= 0 && {{ end }}variables.before[?'{{ $mark }}{{ $f.mark }}'].orValue('') == string({{ $v }}[0]) &&
         variables.before[?'{{ $mark }}{{ $f.own }}'].orValue('').matches('^([0-9]{1,9}|unset|none)( |$)') &&
         variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0] != string({{ $v }}[0]) &&
+        {{- if eq $name "target" }}
+        [variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0]].all(own, own in ['unset', 'none'] || {{ $v }}[1] >= int(own)) &&
+        {{- end }}
         ['{{ $mark }}{{ $f.mark }}', '{{ $mark }}{{ $f.own }}'].all(k, !(k in variables.marks) || variables.marks[k] == variables.before[k])
     - name: {{ $name }}Sent
       expression: {{ $v }}[1] != {{ $v }}[0]

@@ -49,6 +49,8 @@ func Keep(old, o *unstructured.Unstructured, manager string, now time.Time) {
 			continue
 		case sent < 0 && f != loan.Floor: // the metric or the behavior is gone
 			continue
+		case f == loan.Target && sent < own: // the override ends, and the controller restores the window
+			continue
 		}
 		value := was
 		if f == loan.Floor {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -74,13 +75,16 @@ func next(r record, w wish, now time.Time) (record, outcome) {
 			return r, outcome{}
 		}
 	}
+	if r.fields[loan.Target].Lowered && !r.owned { // both were chosen for the user's earlier target
+		r.target, r.window = 0, 0
+	}
 	switch w.verb {
 	case decide:
 		return r.decide(w, now)
 	case follow:
 		return r.follow(w.live, now)
 	case untune:
-		if r.target == 0 && r.window == 0 {
+		if r.target == 0 && r.window == 0 && !r.fields[loan.Target].Lowered {
 			return r, outcome{}
 		}
 		r.target, r.window = 0, 0
@@ -160,6 +164,9 @@ func (r record) decide(w wish, now time.Time) (_ record, out outcome) {
 		}
 	} else {
 		r.floor = r.above(r.least())
+		if r.fields[loan.Target].Own < assumedTarget(d) { // it was lowered while the run was under way
+			r.target, r.window = 0, 0
+		}
 		r, out = r.hold(now)
 	}
 	return r, out
@@ -179,4 +186,13 @@ func (r record) follow(live schemas.LiveFloor, now time.Time) (record, outcome) 
 	}
 	r.live = &live
 	return r.hold(now)
+}
+
+// assumedTarget returns the target of the user's HPA from which a decision was made. If it was made from
+// another one, the result is below all values.
+func assumedTarget(d *schemas.Decision) loan.Value {
+	if !strings.HasPrefix(d.Policy.CPUUtilizationFrom, "HorizontalPodAutoscaler/") {
+		return loan.Unset
+	}
+	return loan.Value(math.Round(100 * d.Policy.CPUUtilization))
 }

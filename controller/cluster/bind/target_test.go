@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/admission"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -195,4 +197,33 @@ func TestAWindowIsSetLikeAFloor(t *testing.T) {
 			}
 		})
 	}
+}
+
+// In an incident, people lower their target to get more pods. The floor stays.
+func TestALoweredTargetEndsTheOverride(t *testing.T) {
+	for _, admitted := range []bool{false, true} {
+		f := tuned(t, userHPA)
+		if admitted {
+			f.admit()
+		}
+		underWay, err := f.client.Components(t.Context(), cluster.Scope{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.mustApply("helm", manifest("35"))
+		if got := f.utilization(); got != 35 {
+			t.Errorf("with admission %t, the target is %d right after the apply, want 35", admitted, got)
+		}
+		f.reconcile(now)
+		f.has("after the controller has looked", "7 35 60")
+		f.write(underWay, 6, now)
+		f.has("after a run that had read the earlier target", "6 35 60")
+		f.uninstall()
+		f.has("after an uninstall", "2 35 60")
+	}
+}
+
+// admit has the server keep floors as the chart's webhook does.
+func (f *fixture) admit() {
+	f.server.Admit = func(old, o *unstructured.Unstructured, manager string) { admission.Keep(old, o, manager, now) }
 }

@@ -177,6 +177,8 @@ type State struct {
 	// somebody has changed the field since the last write.
 	Asked Value
 	Reset bool
+	// Lowered means that this change has set a value below the user's recorded one.
+	Lowered bool
 	// By are the field managers that have sent Own with a server-side apply.
 	By []string
 }
@@ -200,7 +202,9 @@ func (f Field) Read(o *unstructured.Unstructured) State {
 	if f == Window && live == Unset && own == None && hollow(o) {
 		s.Live, s.Own = Hollow, None
 	}
-	if s.Reset = !written.Is(live); s.Reset || live < 0 {
+	s.Reset = !written.Is(live)
+	s.Lowered = s.Reset && readable && live < own
+	if s.Reset || live < 0 {
 		return s
 	}
 	_, names, _ := strings.Cut(text, " ")
