@@ -74,6 +74,7 @@ func TestPolicyAndWebhookAgree(t *testing.T) {
 		{"a replacement", []step{replaced}, "12 80 60", "2 60 300"},
 		{"removed annotations", []step{patched(`{"metadata":{"annotations":null}}`), same}, "12 80 60", "2 60 300"},
 		{"an expired record", []step{annotated(cluster.AnnotationExpires, time.Now().Add(-time.Second).UTC().Format(time.RFC3339)), same}, "2 60 300", "2 60 300"},
+		{"another workload", []step{patched(`{"spec":{"minReplicas":3,"scaleTargetRef":{"name":"green"}}}`)}, "3 80 60", "3 60 300"},
 		{"a pause", []step{annotated(cluster.AnnotationPaused, "true"), same}, "2 60 300", "2 60 300"},
 		{"a record of another installation", []step{annotated(cluster.AnnotationInstallation, "other"), same}, "2 60 300", "2 60 300"},
 		{"an unreadable expiry", []step{annotated(cluster.AnnotationExpires, "never"), same}, "2 60 300", "2 60 300"},

@@ -36,6 +36,8 @@ spec:
     - name: holds
       expression: >-
         '{{ $mark }}floor' in variables.before && variables.marks[?'{{ $mark }}paused'].orValue('false') == 'false' &&
+        object.spec.scaleTargetRef.name == oldObject.spec.scaleTargetRef.name &&
+        object.spec.scaleTargetRef.?kind.orValue('Deployment') == oldObject.spec.scaleTargetRef.?kind.orValue('Deployment') &&
         variables.managers.exists(m, has(m.time)) &&
         variables.managers.all(m, !has(m.time) || timestamp(m.time) < timestamp(variables.before['{{ $mark }}expires']))
     - name: first
@@ -99,7 +101,7 @@ spec:
           JSONPatch{op: 'remove', path: '/metadata/managedFields/' + string(i) + '/fieldsV1/f:spec'}) :
           !variables.holds ? [] :
           (has(object.metadata.annotations) ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}]) +
-          ['component', 'installation', 'expires', 'decided', 'live-floor', 'contested', 'user-min-replicas-by', 'resets', 'target-resets', 'stabilization-window-resets'
+          ['component', 'workload', 'installation', 'expires', 'decided', 'live-floor', 'contested', 'user-min-replicas-by', 'resets', 'target-resets', 'stabilization-window-resets'
           {{- range $fields }}, '{{ .mark }}', '{{ .own }}'{{ end }}].map(k, '{{ $mark }}' + k in variables.before && !('{{ $mark }}' + k in variables.marks),
           JSONPatch{op: 'add', path: '{{ $path }}' + k, value: variables.before['{{ $mark }}' + k]})
           {{- range $name, $f := $fields }}

@@ -34,6 +34,9 @@ func Keep(old, o *unstructured.Unstructured, manager string, now time.Time) {
 	if before[cluster.AnnotationFloor] == "" || !now.Before(expires) || cluster.IsPaused(o) {
 		return
 	}
+	if loan.ScaleTarget(o) != loan.ScaleTarget(old) { // the floor is that of another workload
+		return
+	}
 	for _, name := range loan.Marks { // a replacement has none of them
 		if _, sent := marks[name]; !sent && before[name] != "" {
 			marks[name] = before[name]

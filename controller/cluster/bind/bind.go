@@ -29,6 +29,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -155,7 +156,7 @@ func (w *Writer) users(kind schema.GroupVersionResource, none string) func(conte
 			}
 			return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, why)
 		}
-		return w.carryOut(ctx, c.Owner.User, k.Now, wish{verb: decide, decision: d})
+		return w.carryOut(ctx, c.Owner.User, k.Now, wish{verb: decide, decision: d, workload: loan.ScaleTarget(c.Owner.User.Object)})
 	}
 }
 
@@ -167,6 +168,10 @@ func (w *Writer) carryOut(ctx context.Context, a *cluster.Autoscaler, now time.T
 		return framework.AsStatus(err)
 	case done.foreign:
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, fmt.Sprintf("%s has a floor of the installation in namespace %.63q", a, marks[cluster.AnnotationInstallation]))
+	case cluster.IsPaused(a.Object):
+		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, fmt.Sprintf("%s is paused by its annotation %s", a, cluster.AnnotationPaused))
+	case decision.workload != "" && decision.workload != loan.ScaleTarget(a.Object):
+		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, fmt.Sprintf("%s no longer scales %s", a, decision.workload))
 	case marks[cluster.AnnotationContested] != "":
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, a.Contest())
 	}

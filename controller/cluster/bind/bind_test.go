@@ -299,6 +299,7 @@ func TestAFloorIsMarkedAndLeavesNoTrace(t *testing.T) {
 	want := map[string]string{
 		cluster.AnnotationComponent: "default/shop/web", cluster.AnnotationFloor: "5",
 		cluster.AnnotationUserMinReplicas: "2", cluster.AnnotationExpires: "2026-03-09T13:00:00Z",
+		"self-scaling.github.io/workload": "Deployment/web",
 	}
 	if diff := cmp.Diff(want, f.server.Get("horizontalpodautoscalers", "default", "web").GetAnnotations()); diff != "" {
 		t.Errorf("annotations (-want +got):\n%s", diff)

@@ -36,6 +36,7 @@ type wish struct {
 	why          string // the reason for giving back
 
 	decision *schemas.Decision
+	workload string                     // that the decision is about; empty for an autoscaler of self-scaling
 	whole    *unstructured.Unstructured // with a decision, the autoscaler that self-scaling creates
 	live     schemas.LiveFloor
 }
@@ -67,6 +68,12 @@ func next(r record, w wish, now time.Time) (record, outcome) {
 		return r.givenBack(), outcome{}
 	case w.verb == remove && r.owned:
 		return r, outcome{deleted: true, why: w.why}
+	case r.paused:
+		r.contested = ""
+		return r.givenBack(), outcome{why: cmp.Or(w.why, cluster.Paused)}
+	case cmp.Or(w.workload, r.workload, r.scaleTarget) != r.scaleTarget:
+		r.contested = ""
+		return r.givenBack(), outcome{why: "the autoscaler scales another workload now"}
 	case r.contested != "":
 		if w.verb == release || w.verb == remove || expired || r.contested != r.setBy {
 			r.contested = ""
@@ -153,6 +160,7 @@ func (r record) hold(now time.Time) (record, outcome) {
 func (r record) decide(w wish, now time.Time) (_ record, out outcome) {
 	d := w.decision
 	r.component, r.installation = d.Component.String(), cmp.Or(w.installation, r.installation)
+	r.workload = w.workload
 	r.floor = floorOf(d, r.live, now)
 	if w.whole != nil {
 		f := &r.fields[loan.Floor]

@@ -13,17 +13,19 @@ import (
 // record is what self-scaling has borrowed from an autoscaler, and for how long.
 type record struct {
 	floor
-	component, installation string
-	fields                  [len(loan.Fields)]field
+	component, workload, installation string
+	fields                            [len(loan.Fields)]field
 	// contested is the number and the name of a tool that resets the floor again and again. Nothing is
 	// borrowed until setBy differs from it, or the record expires.
 	contested string
 
 	// Facts about the autoscaler.
-	stored     map[string]string // the annotations that the record was read from
-	setBy      string
-	most       loan.Value
-	hpa, owned bool
+	stored      map[string]string // the annotations that the record was read from
+	setBy       string
+	most        loan.Value
+	hpa, owned  bool
+	paused      bool
+	scaleTarget string // the workload that it scales now
 }
 
 // field is a field that can be borrowed.
@@ -43,6 +45,7 @@ func read(a *cluster.Autoscaler) record {
 	r := record{
 		component: marks[cluster.AnnotationComponent], installation: marks[cluster.AnnotationInstallation], contested: marks[cluster.AnnotationContested],
 		stored: marks, most: loan.Most(a.Object), hpa: a.Resource == cluster.HPAResource, owned: a.Owned(),
+		workload: marks[loan.Workload], scaleTarget: loan.ScaleTarget(a.Object), paused: cluster.IsPaused(a.Object),
 	}
 	for _, f := range loan.Fields {
 		s := f.Read(a.Object)
@@ -78,6 +81,7 @@ func (r *record) marks() map[string]string {
 		return out
 	}
 	out[cluster.AnnotationComponent], out[cluster.AnnotationInstallation], out[cluster.AnnotationContested] = r.component, r.installation, r.contested
+	out[loan.Workload] = r.workload
 	out[cluster.AnnotationExpires] = r.expires.UTC().Format(time.RFC3339)
 	for _, name := range loan.Fields {
 		f := r.fields[name]

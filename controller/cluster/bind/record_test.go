@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -233,4 +235,42 @@ func TestTheLargestRisesComeFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.has("after one call", "8 60 60")
+}
+
+func TestThePauseOfAnAutoscalerHoldsForOurOwn(t *testing.T) {
+	f := start(t, workload("Deployment", both))
+	f.mustBind(5, now)
+	patch := []byte(`{"metadata":{"annotations":{"` + cluster.AnnotationPaused + `":"true"}}}`)
+	_, err := f.client.Dynamic.Resource(cluster.HPAResource).Namespace("default").Patch(t.Context(), "shop-web", types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "pause"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.reconcile(now.Add(time.Second))
+	afterPause := f.number("horizontalpodautoscalers", "shop-web", "minReplicas")
+	status := f.bind(7, now.Add(15*time.Minute))
+	if n := f.number("horizontalpodautoscalers", "shop-web", "minReplicas"); afterPause != 1 || n != 1 || !strings.Contains(status.Message(), "is paused") {
+		t.Errorf("the paused HPA has minReplicas %d, and %d after a run that says %q; want 1", afterPause, n, status.Message())
+	}
+}
+
+// A blue-green switch points the HPA at another workload, which may be in mode Off.
+func TestAFloorStaysWithItsWorkload(t *testing.T) {
+	for _, admitted := range []bool{false, true} {
+		f := tuned(t, userHPA)
+		if admitted {
+			f.admit()
+		}
+		underWay, err := f.client.Components(t.Context(), cluster.Scope{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.mustApply("helm", strings.Replace(userHPA, "kind: Deployment, name: web", "kind: Deployment, name: other", 1))
+		f.has("right after the switch", "2 60 60")
+		f.reconcile(now.Add(time.Second))
+		f.has("after the controller has looked", "2 60 60")
+		if status := f.write(underWay, 6, now); status.Code() != framework.Rejected {
+			t.Errorf("a run that had read the earlier workload ends with %s, want a rejection", status.Code())
+		}
+		f.has("after that run", "2 60 60")
+	}
 }

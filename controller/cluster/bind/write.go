@@ -57,6 +57,9 @@ func plan(a *cluster.Autoscaler, w wish, now time.Time) request {
 		claims[name] = loan.Claim{By: f.By, Lent: f.borrowed() || f.changes()}
 		unsettled = unsettled || !claims[name].Lent && name.Lent(a.Object)
 	}
+	if r.paused {
+		w.whole = nil
+	}
 	spec := specPatch(a, &r, w.whole)
 	if len(spec) == 0 && maps.Equal(marks, r.stored) && (r.owned || !unsettled) {
 		return q

@@ -7,6 +7,7 @@
 package loan
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,9 +25,12 @@ const Prefix = "self-scaling.github.io/"
 // the other fields, they follow the user's value.
 const AppliedBy = Prefix + "user-min-replicas-by"
 
+// Workload is the annotation with the workload that the floor was decided for, such as "Deployment/web".
+const Workload = Prefix + "workload"
+
 // Marks are all annotations of a record.
 var Marks = []string{
-	Prefix + "component", Prefix + "installation", Prefix + "expires", Prefix + "decided", Prefix + "live-floor", Prefix + "contested", AppliedBy,
+	Prefix + "component", Prefix + "installation", Prefix + "expires", Prefix + "decided", Prefix + "live-floor", Prefix + "contested", AppliedBy, Workload,
 	Floor.Mark(), Floor.OwnMark(), Floor.ResetsMark(),
 	Target.Mark(), Target.OwnMark(), Target.ResetsMark(),
 	Window.Mark(), Window.OwnMark(), Window.ResetsMark(),
@@ -247,4 +251,11 @@ func (f Field) Spell(marks map[string]string, written, own Value, by []string) {
 // because an HPA keeps both when its team leaves KEDA.
 func CopiedByKEDA(o *unstructured.Unstructured) bool {
 	return slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return r.Kind == "ScaledObject" })
+}
+
+// ScaleTarget returns the workload that an autoscaler scales now, as [Workload] spells it.
+func ScaleTarget(o *unstructured.Unstructured) string {
+	kind, _, _ := unstructured.NestedString(o.Object, "spec", "scaleTargetRef", "kind")
+	name, _, _ := unstructured.NestedString(o.Object, "spec", "scaleTargetRef", "name")
+	return cmp.Or(kind, "Deployment") + "/" + name // a ScaledObject may omit the kind
 }
