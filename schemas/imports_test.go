@@ -65,7 +65,7 @@ var ours = map[string][]string{
 	"autoscaler/framework/runtime": {"schemas", "autoscaler/framework", "autoscaler/replicas"},
 	"autoscaler/plugins":           {"schemas", "autoscaler/framework/...", "autoscaler/replicas", "autoscaler/plugins/...", "forecast/..."},
 	"autoscaler/replicas":          {"schemas"}, // arithmetic only
-	"autoscaler/sim":               {"schemas", "autoscaler/framework", "autoscaler/replay", "autoscaler/hpa"},
+	"autoscaler/sim":               {"schemas", "autoscaler/framework", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa"},
 	"autoscaler/replay":            {"schemas", "autoscaler/replicas", "autoscaler/hpa"},
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/pretrained"},
@@ -88,7 +88,7 @@ var ours = map[string][]string{
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// What was forecast against what came, read from the store.
 	"controller/accuracy": {"jobs/review", "schemas", "schemas/columnar", "store/..."},
-	"controller/cluster":  {"schemas", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/..."},
+	"controller/cluster":  {"schemas", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/replicas", "autoscaler/plugins/manifest", "controller/cluster/..."},
 	// The import paths of the first release, which forward.
 	"controller/framework": {"autoscaler/framework/..."},
 	"controller/plugins":   {"schemas", "autoscaler/framework/...", "autoscaler/plugins/..."},

@@ -130,18 +130,12 @@ func Cap(d *schemas.Decision, most int32) {
 }
 
 // limitLive limits the live floors of a decision: what keeps its floor down keeps them down, too.
-// A raised target and a short window count on them. Both are given back if the live floors no longer
-// reach the peak of the last day.
 func limitLive(d *schemas.Decision, most int32) {
 	if d.Live == nil || d.Live.MaxReplicas <= most {
 		return
 	}
-	live, p := *d.Live, &d.Policy
+	live := *d.Live
 	live.MaxReplicas, d.Live = most, &live
-	if (p.TunedTarget > 0 || p.TunedWindow > 0) && float64(most)*live.PerPod < float64(live.Rhythm.DayPeak) {
-		p.TunedTarget, p.TunedWindow = 0, 0
-		d.Replay = fmt.Sprintf("The autoscaler keeps its own settings, because floors are limited to %s.", Count(most, "pod"))
-	}
 }
 
 // FitMoves completes the moves of a decision after its last limit: each one changes the floor. The

@@ -227,8 +227,10 @@ func TestWhatKeepsAFloorDownKeepsLiveFloorsDown(t *testing.T) {
 
 func TestSettingsThatCountOnLiveFloorsGoWithThem(t *testing.T) {
 	for most, want := range map[int32]float64{12: .8, 9: 0} {
-		d := schemas.Decision{Policy: schemas.Policy{TunedTarget: .8, TunedWindow: 60}, Live: &schemas.Live{PerPod: 1, MaxReplicas: 20, Rhythm: schemas.Rhythm{DayPeak: 10}}}
-		if replicas.Cap(&d, most); replicas.Top(&d) != most || d.Policy.TunedTarget != want || (d.Policy.TunedWindow > 0) != (want > 0) {
+		d := schemas.Decision{Reason: schemas.FloorKept, Policy: schemas.Policy{TunedTarget: .8, TunedWindow: 60}, Live: &schemas.Live{PerPod: 1, MaxReplicas: 20, Rhythm: schemas.Rhythm{DayPeak: 10}}}
+		replicas.Cap(&d, most)
+		replicas.DropUnsafeTuning(&d)
+		if replicas.Top(&d) != most || d.Policy.TunedTarget != want || (d.Policy.TunedWindow > 0) != (want > 0) {
 			t.Errorf("with at most %d of the 10 pods of a peak: %+v, want the target %v", most, d.Policy, want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -32,7 +33,7 @@ func (b *Binder) Bind(_ context.Context, _ *framework.CycleState, c *framework.C
 	if err != nil {
 		return framework.AsStatus(err)
 	}
-	if !d.Reason.HasFloor() && d.Reason != schemas.NothingToGain {
+	if replicas.UnsafeTuning(d) != "" {
 		return framework.AsStatus(b.cluster.Tune(c.Component, 0, 0))
 	}
 	return framework.AsStatus(b.cluster.Tune(c.Component, d.Policy.TunedTarget, d.Policy.TunedWindow))

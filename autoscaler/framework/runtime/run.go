@@ -117,6 +117,7 @@ func (s *Session) Permit(ctx context.Context, results []Result) {
 			s.framework.ceiling(ctx, r)
 			r.book(replicas.Top(r.Decision))
 			replicas.FitMoves(r.Decision)
+			replicas.DropUnsafeTuning(r.Decision)
 			remark(r.Candidate, r.Decision)
 		}
 	}

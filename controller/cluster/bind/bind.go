@@ -28,6 +28,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -202,7 +203,7 @@ type floor struct {
 // window hold. Live is the present live floor, or nil.
 func floorOf(d *schemas.Decision, live *schemas.LiveFloor, now time.Time) floor {
 	f := floor{decided: append(schemas.Moves{{MinReplicas: d.MinReplicas}}, d.Moves...), live: d.Live.Keep(live), expires: d.Expires}.at(now)
-	if d.Reason.HasFloor() || d.Reason == schemas.NothingToGain {
+	if replicas.UnsafeTuning(d) == "" {
 		f.target, f.window = int32(math.Round(100*d.Policy.TunedTarget)), d.Policy.TunedWindow
 	}
 	return f
