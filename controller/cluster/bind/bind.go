@@ -44,6 +44,10 @@ const (
 // Writer writes the floors of one run. It updates the autoscalers in the components
 // after each write.
 type Writer struct {
+	// Stop is asked before each write. If it returns a reason, such as a pause that has begun since the
+	// components were read, the decision is rejected. It is optional.
+	Stop func(context.Context, schemas.ComponentID) string
+
 	client     *cluster.Client
 	components map[schemas.ComponentID]*cluster.Component
 	changes    map[schemas.ComponentID]Change
@@ -85,7 +89,7 @@ func equal(a, b *int32) bool { return a == b || a != nil && b != nil && *a == *b
 
 // NewWriter returns a writer for the components of [cluster.Client.Components].
 func NewWriter(client *cluster.Client, components []*cluster.Component) *Writer {
-	w := &Writer{client, make(map[schemas.ComponentID]*cluster.Component, len(components)), map[schemas.ComponentID]Change{}}
+	w := &Writer{client: client, components: make(map[schemas.ComponentID]*cluster.Component, len(components)), changes: map[schemas.ComponentID]Change{}}
 	for _, c := range components {
 		w.components[c.ID] = c
 	}
@@ -133,6 +137,11 @@ func (b *binder) Bind(ctx context.Context, _ *framework.CycleState, c *framework
 			return framework.AsStatus(err)
 		}
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, why)
+	}
+	if b.Stop != nil {
+		if why := b.Stop(ctx, component.ID); why != "" {
+			return framework.NewStatus(framework.Rejected, schemas.NotManaged, why)
+		}
 	}
 	named := *d
 	named.Component = component.ID

@@ -181,10 +181,15 @@ func (c *Catalog) Problem(id schemas.ComponentID) error {
 // looked up now.
 func (c *Catalog) GiveBack(id schemas.ComponentID, ours bool) string {
 	e := c.entries[id]
-	switch {
-	case e == nil:
+	if e == nil {
 		return absent
-	case c.policies.Paused(id):
+	}
+	return e.giveBack(c.policies.Paused(id), ours)
+}
+
+func (e *entry) giveBack(paused, ours bool) string {
+	switch {
+	case paused:
 		return cluster.Paused
 	case e.problem != nil:
 		return ""
@@ -196,6 +201,18 @@ func (c *Catalog) GiveBack(id schemas.ComponentID, ours bool) string {
 		return cluster.NoHPAWanted
 	}
 	return e.component.Target.Hindrance()
+}
+
+// GiveBackUnder is [Catalog.GiveBack] with policies that were read later: a pause or another mode in them
+// ends a floor, too.
+func (c *Catalog) GiveBackUnder(newer cluster.Policies, id schemas.ComponentID, ours bool) string {
+	known := c.entries[id]
+	if known == nil || known.problem != nil && !newer.Paused(id) {
+		return c.GiveBack(id, ours)
+	}
+	e := &entry{component: known.component}
+	e.policy, e.problem = newer.Policy(e.component)
+	return e.giveBack(newer.Paused(id), ours)
 }
 
 // About returns the object to which an Event about a component is attached: the

@@ -38,8 +38,8 @@ type Options struct {
 	Own []framework.Plugin
 }
 
-// New returns the step. A run reads the cluster once, at its beginning. At its end it
-// releases the floors that have expired or that a component may not have, even if the
+// New returns the step. A run reads the cluster at its beginning, and the policies again while it
+// writes. At its end it releases the floors that have expired or that a component may not have, even if the
 // forecasts failed.
 func New(o Options) jobs.Func {
 	return func(ctx context.Context, env jobs.Env) error { return o.run(ctx, env) }
@@ -66,6 +66,8 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 		quotas.Limit(c)
 	}
 	writer := bind.NewWriter(o.Client, known.Components())
+	newest := &recheck{client: o.Client, scope: o.Scope, catalog: known, log: env.Log}
+	writer.Stop = newest.stop
 	events := bind.NewEvents(writer, known.About, env.Run, env.Now)
 	own := append([]framework.Plugin{known.Filter(), bind.Floor(writer), bind.ScaledObject(writer), bind.OwnedHPA(writer), events}, o.Own...)
 	c := o.Inference
@@ -99,7 +101,8 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 		// The other floors are written, but somebody has to solve this problem.
 		err = schemas.Errorf(schemas.CodeInvalidConfig, "%d of the floors could not be written: %w", len(refused), refused[0])
 	}
-	err = errors.Join(err, o.giveBack(ctx, env, events, known.GiveBack))
+	newest.read(ctx)
+	err = errors.Join(err, o.giveBack(ctx, env, events, newest.giveBack))
 	if sent, passed, failed := events.Send(ctx); failed != nil || passed > 0 {
 		env.Log.WarnContext(ctx, "not all changed floors are Events", "sent", sent, "passed", passed, "error", failed)
 	}
