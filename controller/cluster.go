@@ -19,11 +19,13 @@ type Cluster interface {
 	// Discover, with the components in the same order. It returns the number of objects that it
 	// changed, and may leave some for the next call.
 	Publish(ctx context.Context, states []State) (int, error)
-	// ReconcileFloors corrects the floors in the cluster. It releases a floor that has expired,
-	// whose component may not have one, or whose component keep returns false for. It deletes an
-	// autoscaler that self-scaling created if the user has created one for the same workload. It
-	// restores a floor that somebody removed before it expired, and writes the next floor of a
-	// decision when its time has come. It continues after an error and returns what it did.
+	// ReconcileFloors corrects the floors in the cluster. It releases a floor that has expired, or
+	// whose component may not have one. If keep returns false for a component, the controller no longer
+	// trusts its decision: a component that is gone loses its floor, and any other one gets at least its
+	// own target and window back. It deletes an autoscaler that self-scaling created if the user has
+	// created one for the same workload. It restores a floor that somebody removed before it expired,
+	// and writes the next floor of a decision when its time has come. It continues after an error and
+	// returns what it did.
 	ReconcileFloors(ctx context.Context, now time.Time, keep func(schemas.ComponentID) bool) (Reconciled, error)
 	// SetLiveFloors writes the live floors of the components whose decisions allow them. A component
 	// without an entry has none. It returns the number of autoscalers that it changed, and may leave
@@ -36,6 +38,7 @@ type Reconciled struct {
 	Expired  []schemas.ComponentID // floors that had expired
 	Released []schemas.ComponentID // floors of components that may not have one
 	Replaced []schemas.ComponentID // autoscalers of self-scaling that were deleted, because the user has created one
+	Untuned  []schemas.ComponentID // autoscalers that keep their floor, and have their own target and window again
 
 	Restored  []schemas.ComponentID // floors that somebody had removed
 	Contested []schemas.ComponentID // floors that are not restored, because somebody removes them again and again

@@ -40,7 +40,7 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		after[s.ID] = s
 		old, known := before[s.ID]
 		d := f.decisions[s.ID]
-		givenBack := d != nil && c.plateauOf(s.ID).decided.Equal(d.Time) // a run with the same samples would take it again
+		givenBack := d != nil && c.plateauUnder(d) != nil // a run with the same samples would take it again
 		if undecided(&s.Component, &old.Component, known, d) || !givenBack && c.missing.tell(&s.Component, d, f.read, now) {
 			on = append(on, s.ID)
 		}

@@ -120,7 +120,7 @@ type Controller struct {
 	balanced time.Time
 	// followers belong to the task live.
 	followers map[schemas.ComponentID]*follower
-	plateaus  atomic.Pointer[map[schemas.ComponentID]plateau] // from its last turn
+	plateaus  atomic.Pointer[map[schemas.ComponentID]*plateau] // from its last turn
 
 	mu    sync.Mutex
 	facts facts // from the last turn of the task store

@@ -14,9 +14,14 @@ const trusted = 5 * time.Minute
 
 // guard is the turn that releases and moves floors. It needs only the cluster.
 func (c *Controller) guard(ctx context.Context, now time.Time) (next time.Time, err error) {
-	may, flat := c.mayHold(now), func(id schemas.ComponentID) bool { return c.flat(id, now) }
-	reconciled, err := c.config.Cluster.ReconcileFloors(ctx, now, func(id schemas.ComponentID) bool { return may(id) && !flat(id) })
-	reconciled.Released = slices.DeleteFunc(reconciled.Released, flat) // these have a notice of their own
+	may, flat := c.mayHold(now), c.openPlateaus()
+	reconciled, err := c.config.Cluster.ReconcileFloors(ctx, now, func(id schemas.ComponentID) bool { return may(id) && flat[id] == nil })
+	for _, id := range slices.Concat(reconciled.Untuned, reconciled.Released) {
+		if p := flat[id]; p != nil {
+			c.closePlateau(id, p)
+		}
+	}
+	reconciled.Released = slices.DeleteFunc(reconciled.Released, func(id schemas.ComponentID) bool { return flat[id] != nil })
 	for _, x := range []struct {
 		cause, reason, message string
 		warning                bool
@@ -37,7 +42,7 @@ func (c *Controller) guard(ctx context.Context, now time.Time) (next time.Time, 
 		c.config.Notify(Notice{id.Namespace, id.Service, false, "FloorRestored", id.Component + ": the floor is in force again, after somebody had set the autoscaler's own number"})
 	}
 	c.metrics.floorMoves.Add(float64(reconciled.Moved))
-	if reconciled.Moved+len(reconciled.Expired)+len(reconciled.Released)+len(reconciled.Replaced)+len(reconciled.Restored)+len(reconciled.Contested) > 0 {
+	if reconciled.Moved+len(reconciled.Expired)+len(reconciled.Released)+len(reconciled.Replaced)+len(reconciled.Untuned)+len(reconciled.Restored)+len(reconciled.Contested) > 0 {
 		c.kick("components")
 	}
 	return reconciled.Next, err

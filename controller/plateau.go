@@ -2,6 +2,8 @@ package controller
 
 import (
 	"fmt"
+	"maps"
+	"sync/atomic"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/live"
@@ -15,47 +17,68 @@ type Utilization interface {
 	RecentUtilization(id schemas.ComponentID) []float64
 }
 
-// plateau is the time of a decision under whose target pods have gone flat, and when that was noticed.
-type plateau struct{ decided, noticed time.Time }
+// plateau says that pods have gone flat under the raised target of a decision.
+type plateau struct {
+	decided  time.Time
+	share    float64     // of their request that they use
+	restored atomic.Bool // the autoscaler has its own target again
+}
 
-// givingBack is the time for which the task guard then tries to release the autoscaler. It is
-// short, because the next run writes a floor with the user's own target.
-const givingBack = 90 * time.Second
-
-// findPlateaus has the task guard give back the autoscalers of pods that have gone flat.
+// findPlateaus has the task guard restore the target of pods that have gone flat. That task tries until it
+// succeeds, or until there is a newer decision.
 func (c *Controller) findPlateaus(decisions map[schemas.ComponentID]*schemas.Decision, now time.Time) {
 	usage, ok := c.config.Usage.(Utilization)
 	if !ok {
 		return
 	}
-	found, news := map[schemas.ComponentID]plateau{}, false
+	found, news := map[schemas.ComponentID]*plateau{}, false
 	for id, d := range decisions {
 		if d.Policy.TunedTarget == 0 || !d.Applied || !now.Before(d.Expires) {
 			continue
 		}
-		if p := c.plateauOf(id); p.decided.Equal(d.Time) {
+		if p := c.plateauUnder(d); p != nil {
 			found[id] = p
 		} else if share, ok := live.Plateau(&d.Policy, usage.RecentUtilization(id)); ok {
-			found[id], news = plateau{d.Time, now}, true
-			c.config.Logger.Info("target given back", "component", id.String(), "utilization", share)
-			c.config.Notify(Notice{id.Namespace, id.Service, true, "TargetGivenBack",
-				fmt.Sprintf("%s: the pods stay at %.0f %% of their CPU request, and may be unable to use more: the autoscaler's own settings hold", id.Component, 100*share)})
+			found[id], news = &plateau{decided: d.Time, share: share}, true
 		}
 	}
-	if c.plateaus.Store(&found); news {
+	c.plateaus.Store(&found)
+	if news {
 		c.kick("guard")
 	}
 }
 
-// plateauOf returns the plateau of a component, or the zero one.
-func (c *Controller) plateauOf(id schemas.ComponentID) plateau {
-	if all := c.plateaus.Load(); all != nil {
-		return (*all)[id]
+// plateauUnder returns the plateau under the target of a decision, or nil.
+func (c *Controller) plateauUnder(d *schemas.Decision) *plateau {
+	all := c.plateaus.Load()
+	if all == nil {
+		return nil
 	}
-	return plateau{}
+	if p := (*all)[d.Component]; p != nil && p.decided.Equal(d.Time) {
+		return p
+	}
+	return nil
 }
 
-// flat reports whether the autoscaler of a component is being given back because of a plateau.
-func (c *Controller) flat(id schemas.ComponentID, now time.Time) bool {
-	return now.Sub(c.plateauOf(id).noticed) < givingBack
+// openPlateaus returns the plateaus whose target is not restored yet. There are none before the components
+// are discovered, because the cluster would take such a component for one that is gone.
+func (c *Controller) openPlateaus() map[schemas.ComponentID]*plateau {
+	c.mu.Lock()
+	discovered := !c.foundAt.IsZero()
+	c.mu.Unlock()
+	all := c.plateaus.Load()
+	if all == nil || !discovered {
+		return nil
+	}
+	open := maps.Clone(*all)
+	maps.DeleteFunc(open, func(_ schemas.ComponentID, p *plateau) bool { return p.restored.Load() })
+	return open
+}
+
+// closePlateau reports that the target of a component has been restored.
+func (c *Controller) closePlateau(id schemas.ComponentID, p *plateau) {
+	p.restored.Store(true)
+	c.config.Logger.Info("target given back", "component", id.String(), "utilization", p.share)
+	c.config.Notify(Notice{id.Namespace, id.Service, true, "TargetGivenBack", fmt.Sprintf(
+		"%s: the pods stay at %.0f %% of their CPU request and may be unable to use more, so your own CPU target and scale-down window are restored", id.Component, 100*p.share)})
 }

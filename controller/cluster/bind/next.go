@@ -22,7 +22,7 @@ const (
 	follow               // change the live floor
 	tick                 // do what is due: expire, move, write again after a reset
 	expire               // only expire
-	untune               // give back the target and the window
+	untune               // give back the target and the window, and otherwise tick
 	withdraw             // give back everything, but keep a truce
 	release              // give back everything
 	remove               // the same, and delete an autoscaler that self-scaling created
@@ -49,6 +49,7 @@ type outcome struct {
 
 	why                                 string // everything is given back for this reason
 	expired, moved, restored, contested bool
+	untuned                             bool // the target and the window are restored on request
 }
 
 // next decides every write to an autoscaler. Once its result is written, the same wish changes nothing
@@ -91,11 +92,12 @@ func next(r record, w wish, now time.Time) (record, outcome) {
 	case follow:
 		return r.follow(w.live, now)
 	case untune:
-		if r.target == 0 && r.window == 0 && !r.fields[loan.Target].Lowered {
-			return r, outcome{}
+		if !expired && (r.target > 0 || r.window > 0) {
+			r.target, r.window = 0, 0
+			held, out := r.hold(now)
+			out.untuned = true
+			return held, out
 		}
-		r.target, r.window = 0, 0
-		return r.hold(now)
 	case withdraw, release, remove:
 		return r.givenBack(), outcome{why: w.why}
 	}

@@ -1,7 +1,6 @@
 package bind
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -43,6 +42,9 @@ type GivenBack struct {
 // means that the floor is in an autoscaler that self-scaling created.
 type GiveBack func(id schemas.ComponentID, ours bool) string
 
+// OnlyTuning is the reason of a [GiveBack] that restores the user's target and window, and leaves the floor.
+const OnlyTuning = "its target and window are no longer safe"
+
 // Sweep releases floors for which giveBack has a reason, and floors that have expired
 // or whose expiry cannot be read. It changes only autoscalers with an annotation of
 // self-scaling. It continues after an error, and returns the released floors and all
@@ -82,9 +84,11 @@ func upkeep(all *cluster.Autoscalers, otherwise verb, giveBack GiveBack) wisher 
 			return wish{verb: remove, why: "its annotations do not tell whose it is"}
 		}
 		switch why := giveBack(id, ours); {
+		case why == OnlyTuning && (ours || owner.Conflict == ""):
+			return wish{verb: untune}
 		case why == cluster.Paused: // an autoscaler of self-scaling goes on scaling by usage
 			return wish{verb: release, why: why}
-		case !ours && owner.Conflict != "" && cmp.Or(why, owner.Conflict) == owner.Conflict:
+		case !ours && owner.Conflict != "" && (why == "" || why == OnlyTuning || why == owner.Conflict):
 			return wish{verb: withdraw, why: owner.Conflict}
 		case why != "":
 			return wish{verb: remove, why: why}
@@ -108,6 +112,8 @@ type Reconciled struct {
 	// Restored are the components whose floor somebody had removed. Contested are
 	// those whose floor is not restored, because somebody removes it again and again.
 	Restored, Contested []schemas.ComponentID
+	// Untuned are the components that have their own target and window again, because of [OnlyTuning].
+	Untuned []schemas.ComponentID
 	// Moved is the number of floors that were changed because the time for another one had come.
 	Moved int
 }
@@ -142,6 +148,9 @@ func tally(done []*job) (t Reconciled) {
 			t.Contested = append(t.Contested, id)
 		case j.restored:
 			t.Restored = append(t.Restored, id)
+		}
+		if j.untuned {
+			t.Untuned = append(t.Untuned, id)
 		}
 		if j.moved {
 			t.Moved++

@@ -257,7 +257,7 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 		}
 		return confirmed(id, ours)
 	})
-	t := controller.Reconciled{Replaced: done.Replaced, Restored: done.Restored, Contested: done.Contested, Moved: done.Moved}
+	t := controller.Reconciled{Replaced: done.Replaced, Restored: done.Restored, Contested: done.Contested, Untuned: done.Untuned, Moved: done.Moved}
 	if ok { // otherwise, there is no copy
 		// A change of an autoscaler causes another turn.
 		if next := bind.NextMove(scalers); next.After(now) {
@@ -341,16 +341,16 @@ func (cl *Cluster) unwanted(keep func(schemas.ComponentID) bool, read func() wis
 		if w.paused || w.policies.Paused(id) {
 			return cluster.Paused
 		}
-		if w.err != nil || w.blocked(id) != nil {
-			return ""
-		}
 		policy, err := w.policies.Policy(c)
 		switch {
-		case err != nil:
+		case err != nil, w.err != nil, w.blocked(id) != nil:
 		case policy.Mode != schemas.Auto:
 			return "the mode is " + string(policy.Mode)
 		case ours && !policy.CreateHPA:
 			return cluster.NoHPAWanted
+		}
+		if !keep(id) {
+			return bind.OnlyTuning
 		}
 		return ""
 	}
