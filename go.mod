@@ -18,6 +18,7 @@ require (
 	github.com/klauspost/compress v1.18.7
 	github.com/minio/minio-go/v7 v7.0.100
 	github.com/nlpodyssey/safetensors v0.0.0-20250209183917-bfb01cc25f7c
+	github.com/pkg/browser v0.0.0-20240102092130-5ac0b6a4141c
 	github.com/prometheus/client_golang v1.23.2
 	github.com/prometheus/common v0.67.5
 	github.com/prometheus/prometheus v0.311.3

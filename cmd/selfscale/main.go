@@ -64,7 +64,7 @@ func commands() cli.Commands {
 		Backtest: func(ctx context.Context, o cli.BacktestOptions, c cli.Console) error {
 			return backtest.Run(ctx, o, c, version)
 		},
-		Pause: client.Pause, Release: client.Release,
+		Pause: client.Pause, Release: client.Release, UI: client.UI,
 		Forecast: client.Forecast, History: client.History,
 		Services: client.Services, Manage: client.Manage, Start: client.Start, Runs: client.Runs,
 		Decisions: client.Decisions, Explain: client.Explain, Balance: client.Balance, Doctor: client.Doctor, Names: client.Names,

@@ -45,6 +45,7 @@ type Commands struct {
 	Explain   Func[ExplainOptions]
 	Balance   Func[BalanceOptions]
 	Doctor    Func[DoctorOptions]
+	UI        Func[UIOptions]
 
 	ListModels    Func[ModelsOptions]
 	ShowModel     Func[ShowModelOptions]
@@ -163,7 +164,7 @@ then looks for the installation in kubectl's own cluster.`,
 		newStart("train", "Train the models now", do, console),
 		newStart("infer", "Forecast and decide now", do, console),
 		newRuns(do, console), newDecisions(do, console), newExplain(do, console), newBalance(do, console), newDoctor(do.Doctor, console),
-		newModels(do, console),
+		newModels(do, console), newUI(do, console),
 	)
 	setHelp(root)
 	return root
@@ -209,7 +210,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		return usagef(cmd, "--%s must have a value, but has none", missing.GetFlag().Name)
 	case errors.As(err, &invalid):
 		kind := map[string]string{
-			"int32": "a whole number", "int": "a whole number", "float64": "a number",
+			"int32": "a whole number", "int": "a whole number", "uint16": "a number from 0 to 65535", "float64": "a number",
 			"duration": "a duration such as 90s or 2m", "time": "a time such as 2026-01-31T06:00:00Z", "bool": "true or false",
 		}[invalid.GetFlag().Value.Type()]
 		var rule *schemas.Error

@@ -79,6 +79,11 @@ func TestTheCommandsInTheDocumentation(t *testing.T) {
 			if b.language == "shell" {
 				lines = append(lines, strings.Split(strings.ReplaceAll(b.code, "\\\n", " "), "\n")...)
 			}
+			if b.language == "console" { // commands follow a prompt, and the rest is their output
+				for _, command := range regexp.MustCompile(`(?m)^\$ (.*)`).FindAllStringSubmatch(strings.ReplaceAll(b.code, "\\\n", " "), -1) {
+					lines = append(lines, command[1])
+				}
+			}
 		}
 		for _, code := range regexp.MustCompile("`([^`\n]+)`").FindAllStringSubmatch(p.text, -1) {
 			lines = append(lines, code[1])
@@ -136,7 +141,7 @@ func nothing() *Commands {
 	return &Commands{
 		Demo: idle[DemoOptions], Report: idle[ReportOptions], Replay: idle[ReplayOptions], Serve: idle[ServeOptions], Run: idle[RunOptions], Forecast: idle[ForecastOptions], History: idle[HistoryOptions], Backtest: idle[BacktestOptions],
 		Services: idle[ServicesOptions], Manage: idle[ManageOptions], Pause: idle[PauseOptions], Release: idle[ReleaseOptions], Start: idle[StartOptions], Runs: idle[RunsOptions],
-		Decisions: idle[DecisionsOptions], Explain: idle[ExplainOptions], Balance: idle[BalanceOptions], Doctor: idle[DoctorOptions],
+		Decisions: idle[DecisionsOptions], Explain: idle[ExplainOptions], Balance: idle[BalanceOptions], Doctor: idle[DoctorOptions], UI: idle[UIOptions],
 		ListModels: idle[ModelsOptions], ShowModel: idle[ShowModelOptions], CompareModels: idle[CompareModelsOptions], RollBackModel: idle[RollbackOptions],
 	}
 }
@@ -181,7 +186,7 @@ func TestTheYAMLInTheDocumentation(t *testing.T) {
 					t.Errorf("%s: %v:\n%s", p.name, err, b.code)
 				}
 			}
-			if !slices.Contains([]string{"shell", "yaml", "text", "go", "json", "csv", "mermaid"}, b.language) {
+			if !slices.Contains([]string{"shell", "console", "yaml", "text", "go", "json", "csv", "mermaid"}, b.language) {
 				t.Errorf("%s: a block of code must name its language, but has %q:\n%s", p.name, b.language, b.code)
 			}
 		}

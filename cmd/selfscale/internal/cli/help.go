@@ -19,7 +19,7 @@ const (
 var groups = map[string]string{
 	"demo": tryGroup, "report": tryGroup, "run": tryGroup, "replay": tryGroup, "backtest": tryGroup,
 	"services": serviceGroup, "manage": serviceGroup, "explain": serviceGroup, "forecast": serviceGroup, "history": serviceGroup,
-	"decisions": serviceGroup, "balance": serviceGroup, "pause": serviceGroup, "resume": serviceGroup, "release": operateGroup,
+	"decisions": serviceGroup, "balance": serviceGroup, "pause": serviceGroup, "resume": serviceGroup, "ui": serviceGroup, "release": operateGroup,
 	"doctor": operateGroup, "runs": operateGroup, "train": operateGroup, "infer": operateGroup, "models": operateGroup, "serve": operateGroup,
 }
 

@@ -67,6 +67,15 @@ func (o *ServerOptions) registerServer(cmd *cobra.Command, do *Commands) {
 	flags.StringVar(&o.Server, "server", "", "`URL` of the API (default: $"+serverVariable+", else "+defaultServer+")")
 	flags.StringVar(&o.Token, "token", "", "bearer `token`, as kubectl create token makes one (default: $"+tokenVariable+")")
 	flags.StringVar(&o.CA, "ca", "", "PEM `file` with the authority that certifies the server (default: those of this system)")
+	completeBy(cmd, "server", cobra.NoFileCompletions)
+	completeBy(cmd, "token", cobra.NoFileCompletions)
+	o.registerCluster(cmd, do)
+}
+
+// registerCluster adds the flags for an installation behind the API server of a cluster.
+func (o *ServerOptions) registerCluster(cmd *cobra.Command, do *Commands) {
+	flags := cmd.Flags()
+	flags.SortFlags = false
 	flags.StringVar(&o.Cluster.Kubeconfig, "kubeconfig", "", "reach the installation through the API server of this kubeconfig `file`")
 	flags.StringVar(&o.Cluster.Context, "context", "", "reach the installation through the cluster of this context of the kubeconfig")
 	flags.StringVar(&o.Cluster.Namespace, "installed-in", "", "`namespace` of the installation in the kubeconfig's cluster (default: search in all)")
@@ -74,7 +83,7 @@ func (o *ServerOptions) registerServer(cmd *cobra.Command, do *Commands) {
 	flags.StringVar(&o.As, "as", "", "`user` to act as in the cluster, as in kubectl")
 	flags.StringArrayVar(&o.AsGroups, "as-group", nil, "`group` to act as in the cluster, as in kubectl; can be repeated")
 	completeBy(cmd, "context", completions(do, Contexts, o))
-	for _, free := range []string{"server", "token", "installed-in", "account", "as", "as-group"} {
+	for _, free := range []string{"installed-in", "account", "as", "as-group"} {
 		completeBy(cmd, free, cobra.NoFileCompletions)
 	}
 }
@@ -103,17 +112,25 @@ func (o *ServerOptions) checkServer(cmd *cobra.Command) error {
 		}
 		through = true
 	}
-	if namespace, name, ok := strings.Cut(o.Account, "/"); o.Account != "" && (!ok || namespace == "" || name == "" || strings.Contains(name, "/")) {
-		return usagef(cmd, "--account must have the form namespace/name, but is %q", o.Account)
-	}
-	if len(o.AsGroups) > 0 && o.As == "" {
-		return usagef(cmd, "--as-group goes with --as, but there is none")
+	if err := o.checkIdentity(cmd); err != nil {
+		return err
 	}
 	if through && o.CA != "" {
 		return usagef(cmd, "--ca goes with --server: the API server of the cluster leads to the API, and certifies itself as the kubeconfig says")
 	}
 	if !through {
 		o.Server = cmp.Or(o.Server, os.Getenv(serverVariable), defaultServer)
+	}
+	return nil
+}
+
+// checkIdentity checks the flags that say whose permissions are used in a cluster.
+func (o *ServerOptions) checkIdentity(cmd *cobra.Command) error {
+	if namespace, name, ok := strings.Cut(o.Account, "/"); o.Account != "" && (!ok || namespace == "" || name == "" || strings.Contains(name, "/")) {
+		return usagef(cmd, "--account must have the form namespace/name, but is %q", o.Account)
+	}
+	if len(o.AsGroups) > 0 && o.As == "" {
+		return usagef(cmd, "--as-group goes with --as, but there is none")
 	}
 	return nil
 }

@@ -9,6 +9,8 @@ import (
 	"os"
 	"strings"
 
+	"k8s.io/client-go/rest"
+
 	"github.com/self-scaling/self-scaling/api/client"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -35,7 +37,11 @@ func (c *Connection) Close() error {
 // connect returns a connection. For a URL it makes no request.
 func connect(ctx context.Context, o cli.ServerOptions) (*Connection, error) {
 	if o.Server == "" {
-		return through(ctx, o)
+		installation, err := findInstallation(ctx, o)
+		if err != nil {
+			return nil, err
+		}
+		return installation.connect(ctx)
 	}
 	transport, err := trusting(o.CA)
 	if err != nil {
@@ -67,8 +73,15 @@ func trusting(file string) (http.RoundTripper, error) {
 	return transport, nil
 }
 
-// through connects to an installation through the API server of a cluster.
-func through(ctx context.Context, o cli.ServerOptions) (*Connection, error) {
+// inCluster is an installation behind the API server of a cluster.
+type inCluster struct {
+	options cli.ServerOptions
+	config  *rest.Config
+	home    string // see [Connection]
+	target  *portforward.Target
+}
+
+func findInstallation(ctx context.Context, o cli.ServerOptions) (*inCluster, error) {
 	config, home, err := cluster.Config(o.Cluster.Kubeconfig, o.Cluster.Context)
 	if err != nil {
 		return nil, err
@@ -84,27 +97,35 @@ func through(ctx context.Context, o cli.ServerOptions) (*Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	token := o.Token
-	switch namespace, name, account := strings.Cut(o.Account, "/"); {
-	case token != "":
-	case account:
-		token, err = target.AccountToken(ctx, namespace, name)
-	default:
-		token, err = target.Token(ctx, config)
+	return &inCluster{o, config, home, target}, nil
+}
+
+// token returns a token with the caller's permissions. It may be valid for only ten minutes.
+func (i *inCluster) token(ctx context.Context) (string, error) {
+	if i.options.Token != "" {
+		return i.options.Token, nil
 	}
+	if namespace, name, ok := strings.Cut(i.options.Account, "/"); ok {
+		return i.target.AccountToken(ctx, namespace, name)
+	}
+	return i.target.Token(ctx, i.config)
+}
+
+func (i *inCluster) connect(ctx context.Context) (*Connection, error) {
+	token, err := i.token(ctx)
 	if err != nil {
 		return nil, err
 	}
-	way := target.Forward(config)
-	c, err := client.New(target.URL(), client.Options{Token: token, Transport: way})
+	way := i.target.Forward(i.config)
+	c, err := client.New(i.target.URL(), client.Options{Token: token, Transport: way})
 	if err == nil && token == "" {
-		err = welcome(ctx, c, target)
+		err = welcome(ctx, c, i.target)
 	}
 	if err != nil {
 		way.Close()
 		return nil, err
 	}
-	return &Connection{c, way, home}, nil
+	return &Connection{c, way, i.home}, nil
 }
 
 // welcome returns an error with advice if the API needs a token and there is none.
