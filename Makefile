@@ -31,7 +31,7 @@ E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo build verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-race fuzz test-oracle test-prometheus test-release systems test-pause test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean
+.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-race fuzz test-oracle test-prometheus test-release systems test-pause test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean
 
 ##@ Everyday
 
@@ -47,6 +47,9 @@ build: ## build all binaries into bin/, kubectl's plugin among them
 	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ $(dir $(wildcard ./cmd/*/main.go))
 	ln -sf selfscale bin/kubectl-selfscale
 	ln -sf selfscale bin/kubectl_complete-selfscale
+
+install: ## build the image and install it in the current kind or minikube cluster, or through REGISTRY; VALUES go to Helm
+	$(GO) -C charts/images run . -install $(if $(REGISTRY),-push '$(REGISTRY)') -- $(VALUES)
 
 verify: lint test test-race ## what must pass before a commit is shared
 

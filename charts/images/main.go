@@ -1,5 +1,6 @@
 // Images builds the images of the chart with Go alone. It loads them into a local cluster, or pushes
-// them to a registry. They have the same layout as those of the Dockerfiles.
+// them to a registry. They have the same layout as those of the Dockerfiles. With -install, it also
+// installs the chart in the current cluster.
 package main
 
 import (
@@ -32,13 +33,21 @@ Builds the image of each program, or of all. A standalone installation needs onl
   go -C charts/images run . -load kind selfscale
   go -C charts/images run . -push registry.example.org/team -arch amd64
 
+With -install, it builds the standalone image for the cluster of your current kubectl context,
+and installs the chart there. Arguments after -- go to Helm.
+
+  go -C charts/images run . -install -- --set prometheus.url=http://prometheus.monitoring:9090
+
 Flags:
 `
 
 // root is the repository, seen from this module.
 const root = "../.."
 
-type options struct{ push, load, save, cluster, arch, tag string }
+type options struct {
+	push, load, save, cluster, arch, tag string
+	install                              bool
+}
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -68,39 +77,63 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags.StringVar(&o.load, "load", "", "`tool` of the local cluster to load into: kind or minikube")
 	flags.StringVar(&o.cluster, "cluster", "", "`name` of that cluster (default: that of the tool)")
 	flags.StringVar(&o.save, "save", "", "absolute `folder` for archives that docker load and ctr images import read")
-	flags.StringVar(&o.arch, "arch", runtime.GOARCH, "`processor` of the nodes: amd64 or arm64")
+	flags.StringVar(&o.arch, "arch", "", "`processor` of the nodes: amd64 or arm64 (default: this machine's, or with -install the nodes')")
 	flags.StringVar(&o.tag, "tag", chart.AppVersion, "`tag` of the images")
-	if err := errors.Join(flags.Parse(args), o.validate()); err != nil {
+	flags.BoolVar(&o.install, "install", false, "install the chart in standalone mode; kind and minikube need no -push or -load")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	registry := cmp.Or(strings.TrimSuffix(o.push, "/"), chart.Image.Registry)
+	if o.install {
+		return buildAndInstall(ctx, o, registry, flags.Args(), out)
+	}
+	o.arch = cmp.Or(o.arch, runtime.GOARCH)
+	if err := o.validate(); err != nil {
 		return err
 	}
 	programs, err := choose(flags.Args())
 	if err != nil {
 		return err
 	}
-	work, err := os.MkdirTemp("", "images")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(work)
-	registry := cmp.Or(strings.TrimSuffix(o.push, "/"), chart.Image.Registry)
 	for _, program := range programs {
-		tag, err := name.NewTag(registry+"/"+program+":"+o.tag, name.StrictValidation)
-		if err != nil {
-			return fmt.Errorf("-push and -tag must make a name such as registry.example.org/team/%s:1.0, but are %q and %q", program, o.push, o.tag)
-		}
-		fmt.Fprintln(out, "building", tag)
-		image, err := build(ctx, program, o.arch, o.tag, work)
-		if err == nil {
-			err = o.deliver(ctx, image, tag, filepath.Join(cmp.Or(o.save, work), program+".tar"))
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", tag, err)
+		if _, err := o.provide(ctx, registry, program, out); err != nil {
+			return err
 		}
 	}
 	if registry != chart.Image.Registry || o.tag != chart.AppVersion {
 		fmt.Fprintf(out, "Install the chart with: --set image.registry=%s --set-string image.tag=%s\n", registry, o.tag)
 	}
 	return nil
+}
+
+// provide builds the image of a program and delivers it. It returns the image's tag.
+func (o *options) provide(ctx context.Context, registry, program string, out io.Writer) (string, error) {
+	tag, err := name.NewTag(registry+"/"+program+":"+o.tag, name.StrictValidation)
+	if err != nil {
+		return "", fmt.Errorf("-push and -tag must make a name such as registry.example.org/team/%s:1.0, but are %q and %q", program, o.push, o.tag)
+	}
+	work, err := os.MkdirTemp("", "images")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(work)
+	fmt.Fprintln(out, "building", tag)
+	image, err := build(ctx, program, o.arch, o.tag, work)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", tag, err)
+	}
+	if o.install {
+		unique, err := tagOf(o.tag, image)
+		if err != nil {
+			return "", err
+		}
+		tag = tag.Tag(unique)
+		fmt.Fprintln(out, "delivering it as", tag)
+	}
+	if err := o.deliver(ctx, image, tag, filepath.Join(cmp.Or(o.save, work), program+".tar")); err != nil {
+		return "", fmt.Errorf("%s: %w", tag, err)
+	}
+	return tag.TagStr(), nil
 }
 
 func (o *options) validate() error {
@@ -158,8 +191,6 @@ func (o *options) deliver(ctx context.Context, image v1.Image, tag name.Tag, arc
 }
 
 func call(cmd *exec.Cmd) error {
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", cmd, err, out)
-	}
-	return nil
+	_, err := output(cmd)
+	return err
 }
