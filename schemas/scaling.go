@@ -2,6 +2,7 @@ package schemas
 
 import (
 	"encoding/json"
+	"math"
 	"time"
 )
 
@@ -44,6 +45,8 @@ type Setup struct {
 	Behavior json.RawMessage `json:"behavior,omitempty"`
 	// StartUp is the time from a pod's creation to Ready, 0 if it is unknown.
 	StartUp Duration `json:"startUp,omitempty"`
+	// StartCPU is the most cores that a pod has used while it was not Ready, 0 if no such pod was measured.
+	StartCPU float64 `json:"startCPU,omitempty"`
 }
 
 // maxSetup is the length of the longest setup, in JSON.
@@ -91,4 +94,12 @@ func ParseSetup(text string) (*Setup, error) {
 		return nil, Errorf(CodeInvalidData, "setup: %w", err)
 	}
 	return &s, nil
+}
+
+// NoteStart takes the cores of a pod that is not Ready for [Setup.StartCPU]. It rounds them to a hundredth, so
+// that setups stay equal.
+func (s *Setup) NoteStart(cores float64) {
+	if cores > s.StartCPU && cores <= CPU.Limit() {
+		s.StartCPU = math.Round(100*cores) / 100
+	}
 }

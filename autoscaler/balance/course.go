@@ -121,11 +121,11 @@ func (p *Past) end(from int) int {
 	return to
 }
 
-// lasting returns a setup without the time that pods need to start, which is measured again
+// lasting returns a setup without the time and the CPU that pods need to start, which are measured again
 // and again.
 func lasting(s *schemas.Setup) string {
 	without := *s
-	without.StartUp = 0
+	without.StartUp, without.StartCPU = 0, 0
 	return without.String()
 }
 
@@ -144,10 +144,12 @@ func (p *Past) describe() (all []stretch, need []float64) {
 		policy = *p.Policy
 	}
 	usage := replay.Usage{Start: p.Start, CPU: p.CPU, Memory: p.Memory, Load: p.Load, Pods: replay.Counts(p.Pods), Ready: replay.Counts(p.Ready)}
+	startCPU := p.StartCPU()
 	for from := 0; from < len(p.Pods); {
 		s := stretch{from: from, to: p.end(from)}
 		if p.Setups[from] != nil {
 			setup := *p.Setups[from]
+			setup.StartCPU = startCPU
 			for _, later := range p.Setups[from:s.to] {
 				setup.StartUp = cmp.Or(setup.StartUp, later.StartUp)
 			}

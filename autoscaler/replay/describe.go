@@ -77,7 +77,7 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 	w := &Workload{
 		Demand: map[schemas.Resource]Trace{}, Requests: schemas.Requests{}, Utilization: map[schemas.Resource]float64{}, Capacity: map[schemas.Resource]schemas.Capacity{},
 		MinReplicas: s.MinReplicas, MaxReplicas: s.MaxReplicas, StartUp: cmp.Or(time.Duration(s.StartUp), p.LeadTime),
-		CPULimit: s.CPULimit, Serving: Trace{u.Start, u.Ready},
+		CPULimit: s.CPULimit, StartCPU: s.StartCPU, Serving: Trace{u.Start, u.Ready},
 	}
 	if u.Ready == nil {
 		w.Serving.Values = u.Pods
@@ -109,6 +109,7 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 		if r == schemas.Memory {
 			w.Memory, values = ofWork(&u, target*s.Requests[r])
 		} else {
+			u.CPU = w.limitAtCeiling(u.CPU, target*s.Requests[r])
 			w.IdleCPU, values = withoutIdle(&u, min(target, p.Capacity(r).Share)*s.Requests[r])
 		}
 		w.Requests[r], w.Capacity[r], w.Demand[r] = s.Requests[r], p.Capacity(r), Trace{u.Start, values}

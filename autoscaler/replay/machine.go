@@ -55,6 +55,7 @@ type signal struct {
 	offset     int     // of the first minute of the replay in values
 	serves     float64 // by a pod, 0 where that is not judged
 	own, limit float64 // the least and the most that a pod uses
+	starting   float64 // what a pod uses until it is Ready
 	target     bool    // the autoscaler looks at it
 	exact      int64   // the request as the autoscaler computes with it
 }
@@ -84,6 +85,7 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 		s := signal{resource: r, values: trace.Values, offset: int(start.Sub(trace.Start) / time.Minute), serves: w.Serves(r), limit: math.Inf(1), exact: thousandths(request)}
 		if r == schemas.CPU {
 			s.own, s.limit = w.IdleCPU, cmp.Or(w.CPULimit, s.limit)
+			s.starting = min(w.StartCPU, s.limit)
 		} else if r == schemas.Memory && w.Memory != nil {
 			s.own = w.Memory.Own
 		}
@@ -336,8 +338,8 @@ func (m *Machine) recommend() {
 				r.Known, r.Timestamp, r.Window = true, seen, m.config.MetricsWindow
 				if m.readyAt[j] <= seen {
 					r.Value = share
-				} else if s.own > 0 {
-					r.Value = thousandths(s.own)
+				} else if own := max(s.own, s.starting); own > 0 {
+					r.Value = thousandths(own)
 				}
 			}
 		}

@@ -102,10 +102,14 @@ type Workload struct {
 	Behavior *hpa.Behavior
 	// Capacity is what one pod serves. Of a resource that is absent, it serves its request.
 	Capacity map[schemas.Resource]schemas.Capacity
-	// CPULimit is the most cores that a pod can use, 0 if there is no limit.
+	// CPULimit is the most cores that a pod can use, 0 if there is no limit. [Describe] also sets it
+	// for pods that have repeatedly gone flat at the same usage.
 	CPULimit float64
 	// IdleCPU is the cores that a Ready pod uses besides its part of the demand.
 	IdleCPU float64
+	// StartCPU is the cores that a pod uses until it is Ready. The autoscaler counts them if that takes
+	// about five minutes or more.
+	StartCPU float64
 	// Memory says what each pod holds besides its part of the demand. Nil means nothing.
 	Memory *schemas.PodMemory
 	// Serving is the number of pods that have really served the demand, where that is known.

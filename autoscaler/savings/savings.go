@@ -58,6 +58,9 @@ type Saving struct {
 	Match Match
 	// Coarse means that the days were replayed without live floors: see [Workload.MeasuredEvery].
 	Coarse bool
+	// Capped means that the pods were often at their CPU limit or at a ceiling, which hides the height of
+	// peaks. The bad minutes, and the cost of floors, are then lower bounds.
+	Capped bool
 	// Morning is the worst time under the workload's own autoscaler.
 	Morning Morning
 }
@@ -108,6 +111,8 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 		out.Advised.Add(x.advised.Best)
 		out.Tuned.Add(tuned[i])
 	}
+	limited := 0 < w.CPULimit && w.CPULimit <= w.Requests[schemas.CPU] // each bad minute is then at the limit
+	out.Capped = w.CappedMinutes(from, to) > calm*out.Days || limited && out.Today.UnderProvisionedMinutes > calm*out.Days
 	out.Advice = advise(w, next, least, price, out)
 	if out.Days == 0 {
 		return out, nil

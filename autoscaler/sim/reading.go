@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -24,10 +25,14 @@ func (w *workload) read() reading {
 	x, cpu := reading{backlog: w.queue.length, pods: w.present(), ready: w.ready(), floor: w.spec.MinReplicas}, schemas.CPUReading{Limit: w.CPULimit}
 	part := func(r schemas.Resource) float64 { return w.load(r, w.time(w.now)) / float64(max(1, x.ready)) }
 	cores, bytes, slow := part(schemas.CPU), part(schemas.Memory), int32(0)
+	var starting schemas.Setup
 	for i := range w.batches {
 		b := &w.batches[i]
 		if b.scheduled <= w.now {
 			x.memory += float64(b.pods) * w.uses(schemas.Memory, b, w.now, bytes)
+		}
+		if b.scheduled <= w.now && w.now < b.ready {
+			starting.NoteStart(w.uses(schemas.CPU, b, w.now, 0))
 		}
 		if b.ready > w.now {
 			continue
@@ -44,9 +49,9 @@ func (w *workload) read() reading {
 	if 10*slow > x.ready { // an installation takes the 0.9 quantile of the present pods
 		lead += schemas.Duration(w.Pods.NodeWait)
 	}
-	if lead != w.setup.StartUp {
+	if start := cmp.Or(starting.StartCPU, w.setup.StartCPU); lead != w.setup.StartUp || start != w.setup.StartCPU {
 		setup := *w.setup
-		setup.StartUp, w.setup = lead, &setup
+		setup.StartUp, setup.StartCPU, w.setup = lead, start, &setup
 	}
 	demand := w.tracker.Next(cpu.Demand(), cpu.Warm, cpu.Settled, w.time(w.now))
 	// The metrics API has whole nanocores and bytes.

@@ -182,6 +182,7 @@ func choose(p *schemas.Policy, h *schemas.History, week *measured, before *schem
 	if setup != nil {
 		*described = *setup
 		described.MinReplicas, described.MaxReplicas = p.MinReplicas, p.MaxReplicas // those of the floors
+		described.StartCPU = week.scaled.StartCPU()
 	}
 	w, err := replay.Describe(described, *p, replay.Usage{
 		Start: end.Add(-Days * day), CPU: week.CPU, Memory: week.Memory, Load: ofMetric(week.Load, h.Series[schemas.Custom]), Backlog: week.Backlog,

@@ -23,6 +23,8 @@ type reading struct {
 	// shared the work.
 	aged          bool
 	warm, settled int32
+	// startCPU is the most cores of a pod that is not Ready.
+	startCPU float64
 	// unread is a pod that has long been Ready, and has no usage.
 	unread *pod
 }
@@ -119,6 +121,8 @@ func (c *chunk) demand(r *reading, x *component, alive []*pod, i int) {
 		readyFor, readyAhead, usage := int(p.states[i].readyFor), p.states[ahead].readyFor > 0, p.cpu[i]
 		if readyFor > 0 {
 			r.ready++
+		} else {
+			r.startCPU = max(r.startCPU, orZero(usage))
 		}
 		goes, young := seenAhead && !readyAhead, readyFor <= 2*lag
 		if !young && !goes && !p.memory.has(i) {
@@ -306,6 +310,9 @@ func (c *chunk) sample(x *component, first int, readings []reading) schemas.Samp
 	}
 	if x.Setup != nil {
 		scaling.Setup, s.Scaling = *x.Setup, scaling
+		for _, r := range readings {
+			scaling.Setup.NoteStart(r.startCPU)
+		}
 		if x.load != nil {
 			scaling.Setup.LoadProblem = x.load.problem(first + n - 1)
 		}

@@ -64,3 +64,10 @@ func TestWarmUpAfterARolloutIsNoDemand(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCPUOfAStartIsRecorded(t *testing.T) {
+	all := rollout(t)
+	if during, after := all[0].Scaling.Setup.StartCPU, all[1].Scaling.Setup.StartCPU; during != 3 || after != 0 {
+		t.Errorf("a start takes %v cores in the bucket of the rollout and %v in the next, want 3 and none", during, after)
+	}
+}

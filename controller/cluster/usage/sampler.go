@@ -158,6 +158,7 @@ type reading struct {
 	ready    int32              // those that are Ready
 	cpu      schemas.CPUReading // of those of them that have metrics
 	demand   float64            // cores, see [trackDemand]
+	startCPU float64            // the most cores of a pod that is not Ready
 	floor    int32              // minReplicas of the autoscaler
 	setup    *schemas.Setup
 	requests schemas.Requests
@@ -227,6 +228,8 @@ func (s *Sampler) read(ctx context.Context, now time.Time) (map[schemas.Componen
 		}
 		if p.ready {
 			p.of.cpu.Add(cpu, now.Sub(p.since))
+		} else {
+			p.of.startCPU = max(p.of.startCPU, cpu)
 		}
 		p.of.usage[schemas.Memory] += memory
 		delete(pods, key) // a page may contain a pod twice after a change

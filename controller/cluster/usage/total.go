@@ -22,6 +22,7 @@ type total struct {
 
 	setup              *schemas.Setup // nil if the component has had no autoscaler
 	pods, ready, floor [minutes]int32
+	startCPU           float64
 }
 
 type sum struct {
@@ -34,6 +35,7 @@ type sum struct {
 // add adds the reading of a minute. It shares what has not changed with an earlier total, which may be nil.
 func (t *total) add(minute int, r *reading, earlier *total) {
 	t.replicas, t.requests = r.replicas, r.requests
+	t.startCPU = max(t.startCPU, r.startCPU)
 	if r.setup != nil {
 		for i := 0; t.setup == nil && i < minutes; i++ {
 			t.pods[i], t.ready[i], t.floor[i] = -1, -1, -1
@@ -102,6 +104,7 @@ func (t *total) sample(id schemas.ComponentID, start time.Time) schemas.Sample {
 	}
 	if t.setup != nil {
 		x.Scaling = &schemas.Scaling{Pods: slices.Clone(t.pods[:]), Ready: slices.Clone(t.ready[:]), Floor: slices.Clone(t.floor[:]), Setup: *t.setup}
+		x.Scaling.Setup.NoteStart(t.startCPU)
 	}
 	return x
 }

@@ -43,3 +43,26 @@ func TestWarmUpAfterARolloutIsNoDemand(t *testing.T) {
 		t.Errorf("the demand is %+v in the sample and %v for live floors, want 0.5 as before the rollout", stored, recent[59])
 	}
 }
+
+func TestTheCPUOfAStartIsRecorded(t *testing.T) {
+	f := start(t)
+	const workload = `apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: web, uid: web}
+spec: {replicas: 2, selector: {matchLabels: {app: web}}, template: {metadata: {labels: {service: shop, app.kubernetes.io/servicecomponent: web}}, spec: {containers: [{name: a}]}}}
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: web}
+spec: {scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: web}, maxReplicas: 9}
+---
+`
+	pods := strings.ReplaceAll(pod("a", "web", true)+pod("b", "web", false), "labels:", "ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: web, uid: web, controller: true}], labels:")
+	f.server.Load("k", workload+pods+metrics("a", noon, "500m", "1Mi")+metrics("b", noon, "3", "1Mi"))
+	if _, err := f.Read(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if got := f.samples(t, noon, noon.Add(step))[0].Scaling; got == nil || got.Setup.StartCPU != 3 {
+		t.Errorf("the scaling is %+v, want a start of 3 cores", got)
+	}
+}

@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/self-scaling/self-scaling/schemas"
 )
 
 const (
@@ -23,6 +21,9 @@ func (w *Workload) misses() bool { return w.Match != nil && *w.Match < fits }
 func (w *Workload) verdict() string {
 	if w.misses() {
 		return fmt.Sprintf("%s (doubtful: the replay matches %d %%)", w.Advice.Text, *w.Match)
+	}
+	if w.AtLeast && w.Advice.SelfScaling {
+		return w.Advice.Text + " (it costs at least that)"
 	}
 	if w.Size != nil {
 		return strings.Replace(w.Advice.Text, "leave it", "no floors", 1) + "; resize it, see below"
@@ -59,7 +60,7 @@ func (r *Report) caveats() []string {
 		if w.Capacity != "" {
 			taken[w.Capacity] = append(taken[w.Capacity], w.of.label())
 		}
-		if w.of.CPULimit > 0 && w.of.CPULimit <= w.of.Requests[schemas.CPU] && 7*w.Today.BadMinutes > calm*w.Days {
+		if w.AtLeast {
 			limited = append(limited, w.of.label())
 		}
 		if w.saving != nil && w.saving.Coarse {
@@ -80,7 +81,7 @@ func (r *Report) caveats() []string {
 		notes[len(notes)-1] += " --peak-percent states a capacity."
 	}
 	if len(limited) > 0 {
-		notes = append(notes, fmt.Sprintf("A CPU limit hides how high the peaks of %s are. Floors that cover them can cost much more than shown.", someOf(limited)))
+		notes = append(notes, fmt.Sprintf("A CPU limit or a saturated thread hides how high the peaks of %s are. Floors that cover them cost at least what is shown, and can cost much more.", someOf(limited)))
 	}
 	if len(coarse) > 0 {
 		notes = append(notes, fmt.Sprintf("The usage of %s is not measured each minute, so the replay has no live floors.", someOf(coarse)))

@@ -135,9 +135,11 @@ type Workload struct {
 	// Days is the number of days whose usage is known.
 	Days int `json:"days"`
 	Outcomes
-	Advice Advice `json:"advice"`
-	Load   *Load  `json:"load,omitempty"`
-	Size   *Size  `json:"size,omitempty"`
+	// AtLeast says that the CPU usage was often capped, so that the cost of floors is a lower bound.
+	AtLeast bool   `json:"atLeast,omitempty"`
+	Advice  Advice `json:"advice"`
+	Load    *Load  `json:"load,omitempty"`
+	Size    *Size  `json:"size,omitempty"`
 	// Match is the share of minutes, in percent, in which the replay has as many replicas as
 	// there really were: one more or less, or a tenth. It is absent if that is not known.
 	Match *int `json:"match,omitempty"`
@@ -276,7 +278,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	for _, values := range w.series() {
 		*values = nil // there may be a thousand workloads
 	}
-	out.saving, out.Days = s, s.Days
+	out.saving, out.Days, out.AtLeast = s, s.Days, s.Capped
 	price := podPrice(w, o.Prices)
 	out.Outcomes = Outcomes{outcome(&s.Today, price), outcome(&s.Floors, price), outcome(&s.Advised, price), outcome(&s.Tuned, price)}
 	out.Advice = Advice{
