@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	floors "github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -87,7 +88,7 @@ type Component struct {
 
 // mayHold reports whether the component may have a floor. If its policy is not valid, it keeps its floor
 // until that expires.
-func (c *Component) mayHold() bool { return c.Mode == schemas.Auto || c.Mode == "" }
+func (c *Component) mayHold() bool { return floors.Facts{Mode: c.Mode}.Reason() == "" }
 
 // scaled reports whether a run writes floors for the component.
 func (c *Component) scaled() bool {
@@ -132,8 +133,8 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 		}
 		if decision.Reason.HasFloor() {
 			floor := decision.FloorAt(now)
-			if c.Live != nil && c.Live.Replicas > floor {
-				floor = c.Live.Replicas
+			if c.Live != nil && floors.Higher(floor, c.Live.Replicas, decision.MaxReplicas) > floor {
+				floor = floors.Higher(floor, c.Live.Replicas, decision.MaxReplicas)
 				s.Message = fmt.Sprintf("the live floor is %d: %s; %s", floor, c.Live.Message, s.Message)
 			}
 			if has := c.MinReplicas; c.Mode == schemas.Auto && has != nil && *has != floor {

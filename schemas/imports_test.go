@@ -25,14 +25,14 @@ const module = "github.com/self-scaling/self-scaling"
 // floors are the rooms from the top of the house down. A package imports packages of its
 // own room and of the floors below.
 var floors = [][]string{
-	{"cmd", "charts", "test"}, // mains choose implementations
-	{"api", "controller"},     // the REST interface and its page; the loop and the cluster
-	{"jobs"},                  // the steps and their harness
-	{"autoscaler"},            // forecast in, floor out
-	{"workflows"},             // pipelines and what runs them
-	{"store"},                 // what the steps share, and the artifacts under it
-	{"forecast"},              // the forecasting library: series in, quantiles out
-	{"schemas"},               // nouns, units, the interface of a source of usage
+	{"cmd", "charts", "test"},  // mains choose implementations
+	{"api", "controller"},      // the REST interface and its page; the loop and the cluster
+	{"jobs"},                   // the steps and their harness
+	{"autoscaler", "internal"}, // forecast in, floor out; the life cycle of a floor
+	{"workflows"},              // pipelines and what runs them
+	{"store"},                  // what the steps share, and the artifacts under it
+	{"forecast"},               // the forecasting library: series in, quantiles out
+	{"schemas"},                // nouns, units, the interface of a source of usage
 }
 
 // ours says which of our packages a package may import, within the floors. The rule with
@@ -66,13 +66,15 @@ var ours = map[string][]string{
 	"autoscaler/plugins":           {"schemas", "autoscaler/framework/...", "autoscaler/replicas", "autoscaler/plugins/...", "forecast/..."},
 	"autoscaler/replicas":          {"schemas"}, // arithmetic only
 	"autoscaler/sim":               {"schemas", "autoscaler/framework", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa"},
-	"autoscaler/replay":            {"schemas", "autoscaler/replicas", "autoscaler/hpa"},
+	"autoscaler/replay":            {"schemas", "internal/floor", "autoscaler/replicas", "autoscaler/hpa"},
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/pretrained"},
-	"autoscaler/balance":           {"schemas", "schemas/columnar", "autoscaler/live", "autoscaler/replay", "autoscaler/hpa", "store/..."},
+	"autoscaler/balance":           {"schemas", "internal/floor", "schemas/columnar", "autoscaler/live", "autoscaler/replay", "autoscaler/hpa", "store/..."},
 	"autoscaler/internal":          {"schemas", "forecast/nowcast"},
 	"autoscaler/live":              {"schemas", "autoscaler/internal/timetable", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
 	"autoscaler/tuning":            {"schemas", "autoscaler/framework", "autoscaler/internal/timetable", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
+
+	"internal/floor": {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
 
 	// Steps never import each other: they meet in the store.
 	"jobs":           {"schemas", "workflows", "store/artifact"},
@@ -83,12 +85,12 @@ var ours = map[string][]string{
 	"jobs/inference": {"schemas", "store/...", "jobs", "autoscaler/framework/...", "autoscaler/tuning"},
 
 	// The loop, over interfaces: no client of a cluster.
-	"controller":              {"schemas", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
+	"controller":              {"schemas", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
 	"controller/schedule":     {"schemas"},                                                       // arithmetic only
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// What was forecast against what came, read from the store.
 	"controller/accuracy": {"jobs/review", "schemas", "schemas/columnar", "store/..."},
-	"controller/cluster":  {"schemas", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/replicas", "autoscaler/plugins/manifest", "controller/cluster/..."},
+	"controller/cluster":  {"schemas", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/..."},
 	// The import paths of the first release, which forward.
 	"controller/framework": {"autoscaler/framework/..."},
 	"controller/plugins":   {"schemas", "autoscaler/framework/...", "autoscaler/plugins/..."},
@@ -96,7 +98,7 @@ var ours = map[string][]string{
 	// The removal knows the pipelines, to find their runs.
 	"controller/cluster/uninstall": {"schemas", "schemas/v1alpha1", "workflows", "controller/cluster/..."},
 	// The loop's view of a cluster.
-	"controller/cluster/clusterstate": {"schemas", "schemas/v1alpha1", "controller", "controller/cluster/..."},
+	"controller/cluster/clusterstate": {"schemas", "internal/floor", "schemas/v1alpha1", "controller", "controller/cluster/..."},
 	// The inference step on a cluster.
 	"controller/cluster/clusterinference": {"schemas", "store/...", "autoscaler/...", "jobs", "jobs/inference", "controller/cluster/..."},
 
@@ -107,8 +109,8 @@ var ours = map[string][]string{
 	"api/access":         {"schemas", "api/access"},
 	"api/delegate":       {"schemas", "workflows", "api/wire", "api/access"}, // what the API leaves to the controller
 	"api/rollback":       {"store/artifact", "store/models", "api/wire"},
-	"api/view":           {"schemas", "schemas/columnar", "store/...", "api/wire", "autoscaler/balance", "forecast/pretrained", "autoscaler/replicas", "autoscaler/replay"}, // what steps left in the store
-	"api/wire":           {"schemas", "workflows"},                                                                                                                          // the shapes, for whoever calls the API
+	"api/view":           {"schemas", "internal/floor", "schemas/columnar", "store/...", "api/wire", "autoscaler/balance", "forecast/pretrained", "autoscaler/replicas", "autoscaler/replay"}, // what steps left in the store
+	"api/wire":           {"schemas", "workflows"},                                                                                                                                            // the shapes, for whoever calls the API
 
 	// Mains, and what needs more than one package, choose implementations;
 	// nothing imports them.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -15,7 +16,7 @@ import (
 // the component if that is higher.
 func (n *Newest) Asked(c *wire.Component, now time.Time) int32 {
 	if c.LiveFloor != nil && now.Before(n.Expires) {
-		return max(n.FloorAt(now), min(c.LiveFloor.Replicas, c.Policy.MaxReplicas))
+		return floor.Higher(n.FloorAt(now), c.LiveFloor.Replicas, c.Policy.MaxReplicas)
 	}
 	return n.FloorAt(now)
 }

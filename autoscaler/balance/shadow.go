@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/live"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -76,7 +77,7 @@ func (s *shadow) floors(p *Past) []int32 {
 		}
 		for m := int(max(0, d.at.Sub(p.Start)+time.Minute-1) / time.Minute); m < len(out) && at(m).Before(d.until); m++ {
 			if out[m] = d.floor; d.live != nil { // the controller knows the usage of the minute before
-				out[m] = max(d.floor, follower.Follow(d.live.Live, d.live.leadTime, p.followed(d.live.Live, m), at(m-1)).Replicas)
+				out[m] = floor.Higher(d.floor, follower.Follow(d.live.Live, d.live.leadTime, p.followed(d.live.Live, m), at(m-1)).Replicas, d.live.MaxReplicas)
 			}
 		}
 		if d.until.Before(at(len(out) - 2*again)) {

@@ -24,6 +24,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -353,12 +354,13 @@ func RunLive(c Config, w *Workload, start time.Time, floors, live []int32, each 
 		return Totals{}, err
 	}
 	var held int32
-	for i, floor := range floors {
-		m.spec.MinReplicas = min(max(floor, held, w.MinReplicas), w.MaxReplicas)
+	for i, planned := range floors {
+		planned = min(max(planned, w.MinReplicas), w.MaxReplicas)
+		m.spec.MinReplicas = floor.Higher(planned, held, w.MaxReplicas)
 		if held = 0; i < len(live) {
 			held = live[i]
 		}
-		minute := m.next(min(max(floor, held, w.MinReplicas), w.MaxReplicas))
+		minute := m.next(floor.Higher(planned, held, w.MaxReplicas))
 		if each != nil {
 			each(minute)
 		}

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -479,8 +480,8 @@ func (a *Autoscaler) Contest() string {
 	return strings.Join(out, "; ")
 }
 
-func (a *Autoscaler) resets(f loan.Field) loan.Resets {
-	return loan.ParseResets(a.Object.GetAnnotations()[f.ResetsMark()])
+func (a *Autoscaler) resets(f loan.Field) floor.Resets {
+	return floor.ParseResets(a.Object.GetAnnotations()[f.ResetsMark()])
 }
 
 // SetBy returns the number in the field and its managers, as in "2 by helm".

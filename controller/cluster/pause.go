@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -25,7 +26,7 @@ const (
 	// namespace of the installation.
 	PauseName = "self-scaling-pause"
 	// Paused is the reason for the release of a floor during a pause.
-	Paused = "it is paused"
+	Paused = floor.Paused
 )
 
 // IsPaused reports whether an object has [AnnotationPaused].

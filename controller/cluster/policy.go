@@ -17,13 +17,14 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
 // NoHPAWanted is the reason for the deletion of an autoscaler that self-scaling
 // created, if no policy asks for it any more.
-const NoHPAWanted = "createHPA is not set"
+const NoHPAWanted = floor.NoHPAWanted
 
 // ServiceKey identifies a service. Each service has one policy.
 type ServiceKey struct{ Namespace, Service string }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -22,7 +23,7 @@ const workers = 8
 type job struct {
 	before, after *cluster.Autoscaler
 	rise          loan.Value
-	outcome
+	floor.Outcome
 	err error
 }
 
@@ -55,10 +56,10 @@ func pending(list []*cluster.Autoscaler, installation string, now time.Time, wis
 	var out []*job
 	for _, a := range list {
 		w := wished(a)
-		w.installation = installation
+		w.Installation = installation
 		if q := plan(a, w, now); q.due() {
 			own := *a
-			out = append(out, &job{before: a, after: &own, rise: max(q.rise(), 0), outcome: outcome{untouched: true}})
+			out = append(out, &job{before: a, after: &own, rise: max(q.rise(), 0), Outcome: floor.Outcome{Untouched: true}})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b *job) int { return cmp.Compare(b.rise, a.rise) })
@@ -74,12 +75,12 @@ func work(ctx context.Context, client *cluster.Client, jobs []*job, now time.Tim
 				j.err = schemas.Errorf(schemas.CodeInternal, "write %s panicked: %v", j.key(), r)
 			}
 		}()
-		j.outcome, j.err = write(ctx, client, j.after, now, wished)
+		j.Outcome, j.err = write(ctx, client, j.after, now, wished)
 	})
 	var done []*job
 	errs := []error{ctx.Err()}
 	for _, j := range jobs {
-		if errs = append(errs, j.err); j.err == nil && !j.untouched {
+		if errs = append(errs, j.err); j.err == nil && !j.Untouched {
 			done = append(done, j)
 		}
 	}

@@ -12,7 +12,7 @@
 // Package admission keeps a floor through the user's deployments. Without it, a deployment
 // sets the user's own number, and [Reconcile] restores the floor.
 //
-// All of them only state a wish. One function, next, decides what becomes of the record on an
+// All of them only state a wish. One function, [floor.Next], decides what becomes of the record on an
 // autoscaler, and one, send, writes it.
 //
 // If something else controls the number of replicas ([cluster.Owner]), the binders
@@ -22,15 +22,14 @@ package bind
 import (
 	"context"
 	"fmt"
-	"math"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
-	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -166,7 +165,7 @@ func (w *Writer) users(kind schema.GroupVersionResource, none string) func(conte
 			}
 			return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, why)
 		}
-		return w.carryOut(ctx, c.Owner.User, k.Now, wish{verb: decide, decision: d, workload: loan.ScaleTarget(c.Owner.User.Object)})
+		return w.carryOut(ctx, c.Owner.User, k.Now, wish{Intent: floor.Intent{Action: floor.Decide, Decision: d, Workload: loan.ScaleTarget(c.Owner.User.Object)}})
 	}
 }
 
@@ -176,12 +175,12 @@ func (w *Writer) carryOut(ctx context.Context, a *cluster.Autoscaler, now time.T
 	switch marks := a.Object.GetAnnotations(); {
 	case err != nil:
 		return framework.AsStatus(err)
-	case done.foreign:
+	case done.Foreign:
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, fmt.Sprintf("%s has a floor of the installation in namespace %.63q", a, marks[cluster.AnnotationInstallation]))
 	case cluster.IsPaused(a.Object):
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, fmt.Sprintf("%s is paused by its annotation %s", a, cluster.AnnotationPaused))
-	case decision.workload != "" && decision.workload != loan.ScaleTarget(a.Object):
-		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, fmt.Sprintf("%s no longer scales %s", a, decision.workload))
+	case decision.Workload != "" && decision.Workload != loan.ScaleTarget(a.Object):
+		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, fmt.Sprintf("%s no longer scales %s", a, decision.Workload))
 	case marks[cluster.AnnotationContested] != "":
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, a.Contest())
 	}
@@ -197,23 +196,4 @@ func asleep(c *cluster.Component) string {
 		return ""
 	}
 	return fmt.Sprintf("%s has 0 replicas, and a floor would disable %s", c.Ref(), a)
-}
-
-// floor is the floor of a decision, with the target CPU utilization in percent and the
-// stabilization window for scaling down in seconds. If these are 0, the user's own hold.
-type floor struct {
-	decided        schemas.Moves      // the present floor and those that follow, see [floor.at]
-	live           *schemas.LiveFloor // nil if there may be none
-	target, window int32
-	expires        time.Time
-}
-
-// floorOf returns what a decision sets. Without a usable forecast, the user's own target and
-// window hold. Live is the present live floor, or nil.
-func floorOf(d *schemas.Decision, live *schemas.LiveFloor, now time.Time) floor {
-	f := floor{decided: append(schemas.Moves{{MinReplicas: d.MinReplicas}}, d.Moves...), live: d.Live.Keep(live), expires: d.Expires}.at(now)
-	if replicas.UnsafeTuning(d) == "" {
-		f.target, f.window = int32(math.Round(100*d.Policy.TunedTarget)), d.Policy.TunedWindow
-	}
-	return f
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -21,7 +22,7 @@ func SetLiveFloors(ctx context.Context, client *cluster.Client, all *cluster.Aut
 	list := slices.DeleteFunc(marked(all), func(a *cluster.Autoscaler) bool { _, err := componentOf(a); return err != nil })
 	wished := func(a *cluster.Autoscaler) wish {
 		id, _ := componentOf(a)
-		return wish{verb: follow, live: floors[id]}
+		return wish{Intent: floor.Intent{Action: floor.Follow, Live: floors[id]}}
 	}
 	jobs := pending(list, client.Installation, now, wished)
 	done, err := work(ctx, client, jobs[:min(len(jobs), mostLiveWrites)], now, wished)

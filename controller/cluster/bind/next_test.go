@@ -12,6 +12,7 @@ import (
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/admission"
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -77,14 +78,14 @@ func TestAnyOrderOfRequestsEndsAtTheManifest(t *testing.T) {
 				if random.IntN(2) == 0 {
 					d.Live, d.Moves = &schemas.Live{MaxReplicas: 9}, schemas.Moves{{From: now.Add(5 * time.Minute), MinReplicas: int32(pick(0, 3, 9))}}
 				}
-				request(wish{verb: decide, decision: d})
+				request(wish{Intent: floor.Intent{Action: floor.Decide, Decision: d}})
 			case 3, 4:
 				now = now.Add(time.Duration(pick(0, 0, 6, 60)) * time.Minute)
-				request(wish{verb: tick})
+				request(wish{Intent: floor.Intent{Action: floor.Tick}})
 			case 5:
-				request(wish{verb: follow, live: schemas.LiveFloor{Replicas: int32(pick(0, 5, 9))}})
+				request(wish{Intent: floor.Intent{Action: floor.Follow, Live: schemas.LiveFloor{Replicas: int32(pick(0, 5, 9))}}})
 			case 6:
-				request(wish{verb: []verb{expire, untune, withdraw, release}[random.IntN(4)]})
+				request(wish{Intent: floor.Intent{Action: []floor.Action{floor.Expire, floor.Untune, floor.Withdraw, floor.Release}[random.IntN(4)]}})
 			case 7, 8:
 				manifest = [...]loan.Value{pick(1, 2, 4, 6), pick(7, 11), pick(50, 60, 90), pick(loan.None, 0, 300)}
 				deploy(manifest)
@@ -93,7 +94,7 @@ func TestAnyOrderOfRequestsEndsAtTheManifest(t *testing.T) {
 				for i := range pick(1, 1, 1, 7) {
 					m := manifest
 					if i > 0 {
-						request(wish{verb: tick})
+						request(wish{Intent: floor.Intent{Action: floor.Tick}})
 					}
 					for f, place := range [...]int{0, 2, 3} {
 						if echoed>>f&1 == 1 {
@@ -112,7 +113,7 @@ func TestAnyOrderOfRequestsEndsAtTheManifest(t *testing.T) {
 			}
 		}
 		sent := 0
-		for sent < 3 && request(wish{verb: remove}) {
+		for sent < 3 && request(wish{Intent: floor.Intent{Action: floor.Remove}}) {
 			sent++
 		}
 		if sent > 2 || len(a.Object.GetAnnotations()) > 0 || !reflect.DeepEqual(a.Object.Object["spec"], specOf(manifest[0], manifest[1], manifest[2], manifest[3])) {

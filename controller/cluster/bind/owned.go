@@ -12,6 +12,8 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/autoscaler/plugins/manifest"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -46,9 +48,9 @@ func (w *Writer) bindOwned(ctx context.Context, c *cluster.Component, k *framewo
 	}
 	candidate := *k
 	candidate.Target, candidate.Requests = c.Target, c.Requests
-	present := floorOf(d, c.Owner.Ours.LiveFloor(), k.Now)
+	present := floor.PlanOf(d, c.Owner.Ours.LiveFloor(), k.Now)
 	now := *d
-	now.MinReplicas, now.Policy.TunedTarget = present.replicas(), float64(present.target)/100
+	now.MinReplicas, now.Policy.TunedTarget = present.Replicas(d.MaxReplicas), float64(present.Target)/100
 	hpa, err := manifest.HPA(&candidate, &now)
 	if schemas.CodeOf(err) == schemas.CodeInvalidData {
 		if err := w.releaseAll(ctx, c); err != nil {
@@ -73,7 +75,8 @@ func (w *Writer) bindOwned(ctx context.Context, c *cluster.Component, k *framewo
 	if a == nil {
 		a = &cluster.Autoscaler{Resource: cluster.HPAResource, Object: whole}
 	}
-	status := w.carryOut(ctx, a, k.Now, wish{verb: decide, decision: d, whole: whole})
+	target := loan.Target.Live(whole)
+	status := w.carryOut(ctx, a, k.Now, wish{floor.Intent{Action: floor.Decide, Decision: d, OwnedTarget: &target}, whole})
 	if apierrors.IsAlreadyExists(status.Err()) || status.IsSuccess() && !a.Owned() {
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, a.String()+" is there already, for something else")
 	}

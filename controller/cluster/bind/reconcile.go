@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -43,7 +44,7 @@ type GivenBack struct {
 type GiveBack func(id schemas.ComponentID, ours bool) string
 
 // OnlyTuning is the reason of a [GiveBack] that restores the user's target and window, and leaves the floor.
-const OnlyTuning = "its target and window are no longer safe"
+const OnlyTuning = floor.OnlyTuning
 
 // Sweep releases floors for which giveBack has a reason, and floors that have expired
 // or whose expiry cannot be read. It changes only autoscalers with an annotation of
@@ -57,7 +58,7 @@ func Sweep(ctx context.Context, client *cluster.Client, now time.Time, giveBack 
 	if err != nil {
 		return nil, err
 	}
-	wished := upkeep(all, expire, giveBack)
+	wished := upkeep(all, floor.Expire, giveBack)
 	done, err := work(ctx, client, pending(inScope(all, client.Installation, namespaces), client.Installation, now, wished), now, wished)
 	return tally(done).GivenBack, err
 }
@@ -67,40 +68,34 @@ const replaced = "the user has created an autoscaler"
 
 // upkeep returns the wishes for autoscalers with a record: to give back what may no longer be held, and
 // otherwise the verb. It calls giveBack from one goroutine at a time.
-func upkeep(all *cluster.Autoscalers, otherwise verb, giveBack GiveBack) wisher {
+func upkeep(all *cluster.Autoscalers, otherwise floor.Action, giveBack GiveBack) wisher {
 	var mu sync.Mutex
 	return func(a *cluster.Autoscaler) wish {
 		mu.Lock()
 		defer mu.Unlock()
 		owner, ours := all.Owner(a.Target(), nil), a.Owned()
-		if ours && len(owner.Users) > 0 && otherwise == tick {
-			return wish{verb: remove, why: replaced}
+		if ours && len(owner.Users) > 0 && otherwise == floor.Tick {
+			return wish{Intent: floor.Intent{Action: floor.Remove, Why: replaced}}
 		}
 		if !recorded(a) {
-			return wish{verb: otherwise}
+			return wish{Intent: floor.Intent{Action: otherwise}}
 		}
 		id, err := componentOf(a)
 		if err != nil {
-			return wish{verb: remove, why: "its annotations do not tell whose it is"}
+			return wish{Intent: floor.Intent{Action: floor.Remove, Why: "its annotations do not tell whose it is"}}
 		}
-		switch why := giveBack(id, ours); {
-		case why == OnlyTuning && (ours || owner.Conflict == ""):
-			return wish{verb: untune}
-		case why == cluster.Paused: // an autoscaler of self-scaling goes on scaling by usage
-			return wish{verb: release, why: why}
-		case !ours && owner.Conflict != "" && (why == "" || why == OnlyTuning || why == owner.Conflict):
-			return wish{verb: withdraw, why: owner.Conflict}
-		case why != "":
-			return wish{verb: remove, why: why}
+		conflict := owner.Conflict
+		if ours { // only the reason deletes it
+			conflict = ""
 		}
-		return wish{verb: otherwise}
+		return wish{Intent: floor.IntentFor(giveBack(id, ours), conflict, otherwise)}
 	}
 }
 
 // Due reports whether [Reconcile] would change one of these autoscalers. They may
 // come from a cache, because Reconcile itself reads the API server.
 func Due(all *cluster.Autoscalers, now time.Time, giveBack GiveBack) bool {
-	return len(pending(marked(all), "", now, upkeep(all, tick, giveBack))) > 0
+	return len(pending(marked(all), "", now, upkeep(all, floor.Tick, giveBack))) > 0
 }
 
 // Reconciled is the result of [Reconcile].
@@ -134,25 +129,25 @@ func tally(done []*job) (t Reconciled) {
 	for _, j := range done {
 		id, bad := componentOf(j.before)
 		switch {
-		case j.why == replaced:
+		case j.Why == replaced:
 			if bad == nil {
 				t.Replaced = append(t.Replaced, id)
 			}
-		case j.why != "":
-			back := GivenBack{Change{Component: id, Before: number(j.before)}, j.before.String(), j.why, j.expired}
-			if !j.deleted {
+		case j.Why != "":
+			back := GivenBack{Change{Component: id, Before: number(j.before)}, j.before.String(), j.Why, j.Expired}
+			if !j.Deleted {
 				back.After = number(j.after)
 			}
 			t.GivenBack = append(t.GivenBack, back)
-		case j.contested:
+		case j.Contested:
 			t.Contested = append(t.Contested, id)
-		case j.restored:
+		case j.Reapplied:
 			t.Restored = append(t.Restored, id)
 		}
-		if j.untuned {
+		if j.Untuned {
 			t.Untuned = append(t.Untuned, id)
 		}
-		if j.moved {
+		if j.Moved {
 			t.Moved++
 		}
 	}
@@ -187,7 +182,7 @@ func (k *Keeper) pending(all *cluster.Autoscalers, now time.Time, wished wisher)
 
 // Due is [Due] for the records of the keeper's installation.
 func (k *Keeper) Due(all *cluster.Autoscalers, now time.Time, giveBack GiveBack) bool {
-	return len(k.pending(all, now, upkeep(all, tick, giveBack))) > 0
+	return len(k.pending(all, now, upkeep(all, floor.Tick, giveBack))) > 0
 }
 
 // Reconcile is [Reconcile] for autoscalers that may come from a cache. The API server refuses a write
@@ -195,7 +190,7 @@ func (k *Keeper) Due(all *cluster.Autoscalers, now time.Time, giveBack GiveBack)
 func (k *Keeper) Reconcile(ctx context.Context, all *cluster.Autoscalers, now time.Time, giveBack GiveBack) (Reconciled, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	wished, failed := upkeep(all, tick, giveBack), map[string]failure{}
+	wished, failed := upkeep(all, floor.Tick, giveBack), map[string]failure{}
 	var errs []error
 	jobs := slices.DeleteFunc(k.pending(all, now, wished), func(j *job) bool {
 		f := k.failed[j.key()]

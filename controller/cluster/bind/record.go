@@ -7,103 +7,67 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// record is what self-scaling has borrowed from an autoscaler, and for how long.
-type record struct {
-	floor
-	component, workload, installation string
-	fields                            [len(loan.Fields)]field
-	// contested is the number and the name of a tool that resets the floor again and again. Nothing is
-	// borrowed until setBy differs from it, or the record expires.
-	contested string
-
-	// Facts about the autoscaler.
-	stored      map[string]string // the annotations that the record was read from
-	setBy       string
-	most        loan.Value
-	hpa, owned  bool
-	paused      bool
-	scaleTarget string // the workload that it scales now
-}
-
-// field is a field that can be borrowed.
-type field struct {
-	loan.State
-	value  loan.Value // that it is to have
-	resets loan.Resets
-}
-
-func (f field) borrowed() bool { return !f.value.Is(f.Own) }
-func (f field) changes() bool  { return !f.value.Is(f.Live) }
-
-// read returns the record of an autoscaler. An expiry that cannot be read has passed.
-func read(a *cluster.Autoscaler) record {
+// read returns the record of an autoscaler, and the annotations that it was read from. An expiry that cannot
+// be read has passed.
+func read(a *cluster.Autoscaler) (floor.Record, map[string]string) {
 	marks := a.Object.GetAnnotations()
 	maps.DeleteFunc(marks, func(name, _ string) bool { return !slices.Contains(loan.Marks, name) })
-	r := record{
-		component: marks[cluster.AnnotationComponent], installation: marks[cluster.AnnotationInstallation], contested: marks[cluster.AnnotationContested],
-		stored: marks, most: loan.Most(a.Object), hpa: a.Resource == cluster.HPAResource, owned: a.Owned(),
-		workload: marks[loan.Workload], scaleTarget: loan.ScaleTarget(a.Object), paused: cluster.IsPaused(a.Object),
+	r := floor.Record{
+		Component: marks[cluster.AnnotationComponent], Workload: marks[loan.Workload],
+		Installation: marks[cluster.AnnotationInstallation], Contested: marks[cluster.AnnotationContested],
+		Autoscaler: floor.Autoscaler{
+			Recorded: len(marks) > 0, HPA: a.Resource == cluster.HPAResource, Owned: a.Owned(), Paused: cluster.IsPaused(a.Object),
+			MaxReplicas: int32(loan.Most(a.Object)), ScaleTarget: loan.ScaleTarget(a.Object),
+		},
 	}
 	for _, f := range loan.Fields {
 		s := f.Read(a.Object)
-		if f == loan.Floor && r.hpa && s.Own < 0 && s.Live >= 0 {
+		if f == loan.Floor && r.HPA && s.Own < 0 && s.Live >= 0 {
 			s.Own = 1 // as the API server fills it in
 		}
-		r.fields[f] = field{s, s.Live, loan.ParseResets(marks[f.ResetsMark()])}
+		r.Fields[f] = floor.Field{State: s, Desired: s.Live, Resets: floor.ParseResets(marks[f.ResetsMark()])}
 	}
-	if r.contested != "" || r.fields[loan.Floor].Reset {
-		r.setBy = a.SetBy()
+	if r.Contested != "" || r.Fields[loan.Floor].Reset {
+		r.SetBy = a.SetBy()
 	}
-	r.floor = floor{decided: a.Decided(), live: a.LiveFloor(), target: int32(r.fields[loan.Target].Asked), window: int32(r.fields[loan.Window].Asked)}
-	if len(r.decided) == 0 {
-		r.decided = schemas.Moves{{MinReplicas: int32(r.fields[loan.Floor].Asked)}}
+	r.Plan = floor.Plan{Floors: a.Decided(), Live: a.LiveFloor(), Target: int32(r.Fields[loan.Target].Asked), Window: int32(r.Fields[loan.Window].Asked)}
+	if len(r.Floors) == 0 {
+		r.Floors = schemas.Moves{{MinReplicas: int32(r.Fields[loan.Floor].Asked)}}
 	}
-	r.expires, _ = time.Parse(time.RFC3339, marks[cluster.AnnotationExpires])
-	return r
+	r.Expires, _ = time.Parse(time.RFC3339, marks[cluster.AnnotationExpires])
+	return r, marks
 }
 
-// holds reports whether something is borrowed, may be before the next decision, or is in a truce.
-func (r *record) holds() bool {
-	return r.moves() || slices.ContainsFunc(r.fields[:], func(f field) bool { return f.borrowed() || f.resets.Contested() })
-}
-
-func (r *record) changes() bool { return slices.ContainsFunc(r.fields[:], field.changes) }
-
-// marks returns the annotations of the record. A field that is being given back keeps its annotations,
+// marksOf returns the annotations of a record. A field that is being given back keeps its annotations,
 // with the user's value as the written one. They go with the next request, when that value is in place.
-func (r *record) marks() map[string]string {
+func marksOf(r *floor.Record) map[string]string {
 	out := map[string]string{}
-	holds := r.holds()
-	if !holds && !r.changes() && !r.owned && r.contested == "" {
+	holds := r.Holds()
+	if !holds && !r.Changes() && !r.Owned && r.Contested == "" {
 		return out
 	}
-	out[cluster.AnnotationComponent], out[cluster.AnnotationInstallation], out[cluster.AnnotationContested] = r.component, r.installation, r.contested
-	out[loan.Workload] = r.workload
-	out[cluster.AnnotationExpires] = r.expires.UTC().Format(time.RFC3339)
+	out[cluster.AnnotationComponent], out[cluster.AnnotationInstallation], out[cluster.AnnotationContested] = r.Component, r.Installation, r.Contested
+	out[loan.Workload] = r.Workload
+	out[cluster.AnnotationExpires] = r.Expires.UTC().Format(time.RFC3339)
 	for _, name := range loan.Fields {
-		f := r.fields[name]
-		if f.borrowed() || f.changes() || name == loan.Floor && (holds || r.owned) {
-			name.Spell(out, f.value, f.Own, f.By)
+		f := r.Fields[name]
+		if f.Overridden() || f.Changes() || name == loan.Floor && (holds || r.Owned) {
+			name.Spell(out, f.Desired, f.Own, f.By)
 		}
-		if f.resets.Count > 0 {
-			out[name.ResetsMark()] = f.resets.String()
+		if f.Resets.Count > 0 {
+			out[name.ResetsMark()] = f.Resets.String()
 		}
 	}
-	if r.moves() || holds && !r.fields[loan.Floor].borrowed() {
-		out[cluster.AnnotationDecided] = cluster.SpellDecided(r.decided)
+	if r.Moves() || holds && !r.Fields[loan.Floor].Overridden() {
+		out[cluster.AnnotationDecided] = cluster.SpellDecided(r.Floors)
 	}
-	if r.live != nil {
-		out[cluster.AnnotationLiveFloor] = cluster.SpellLiveFloor(*r.live)
+	if r.Live != nil {
+		out[cluster.AnnotationLiveFloor] = cluster.SpellLiveFloor(*r.Live)
 	}
 	maps.DeleteFunc(out, func(_, value string) bool { return value == "" })
 	return out
 }
-
-// least returns the user's own minimum.
-func (r *record) least() int32 { return int32(max(r.fields[loan.Floor].Own, 0)) }
-
-// raises reports whether a floor is above the user's own minimum, within their maximum.
-func (r *record) raises(replicas int32) bool { return min(replicas, int32(r.most)) > r.least() }

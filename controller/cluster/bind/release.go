@@ -9,6 +9,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/internal/floor"
 )
 
 // ReleaseAll releases every floor and deletes every autoscaler that self-scaling
@@ -19,7 +20,7 @@ import (
 //
 // A client with a [cluster.Client.Installation] leaves the records of other installations alone.
 func ReleaseAll(ctx context.Context, client *cluster.Client, namespaces ...string) (int, error) {
-	n, err := everywhere(ctx, client, time.Time{}, remove, namespaces)
+	n, err := everywhere(ctx, client, time.Time{}, floor.Remove, namespaces)
 	return n, errors.Join(err, forgetCopies(ctx, client, namespaces))
 }
 
@@ -30,7 +31,7 @@ func forgetCopies(ctx context.Context, client *cluster.Client, namespaces []stri
 	if err != nil {
 		return err
 	}
-	list, wished := slices.DeleteFunc(all.All(), func(a *cluster.Autoscaler) bool { return !loan.CopiedByKEDA(a.Object) || !recorded(a) }), always(wish{verb: forget})
+	list, wished := slices.DeleteFunc(all.All(), func(a *cluster.Autoscaler) bool { return !loan.CopiedByKEDA(a.Object) || !recorded(a) }), always(wish{Intent: floor.Intent{Action: floor.Forget}})
 	_, err = work(ctx, client, pending(list, client.Installation, time.Time{}, wished), time.Time{}, wished)
 	return err
 }
@@ -38,16 +39,16 @@ func forgetCopies(ctx context.Context, client *cluster.Client, namespaces []stri
 // ReleaseTuning gives back every target and window, and leaves the floors. They are safe only while a
 // controller writes live floors. It returns the number of changed autoscalers and all errors.
 func ReleaseTuning(ctx context.Context, client *cluster.Client, now time.Time, namespaces ...string) (int, error) {
-	return everywhere(ctx, client, now, untune, namespaces)
+	return everywhere(ctx, client, now, floor.Untune, namespaces)
 }
 
-func everywhere(ctx context.Context, client *cluster.Client, now time.Time, v verb, namespaces []string) (int, error) {
+func everywhere(ctx context.Context, client *cluster.Client, now time.Time, v floor.Action, namespaces []string) (int, error) {
 	all, err := client.Autoscalers(ctx, namespaces...)
 	if err != nil {
 		return 0, err
 	}
-	list, wished := inScope(all, client.Installation, namespaces), always(wish{verb: v})
-	if v == untune {
+	list, wished := inScope(all, client.Installation, namespaces), always(wish{Intent: floor.Intent{Action: v}})
+	if v == floor.Untune {
 		list = slices.DeleteFunc(list, func(a *cluster.Autoscaler) bool { return !a.HasTarget() && !a.HasWindow() })
 	}
 	done, err := work(ctx, client, pending(list, client.Installation, now, wished), now, wished)
@@ -70,17 +71,17 @@ func ListBorrowed(ctx context.Context, client *cluster.Client, namespaces ...str
 	}
 	out := []Borrowed{}
 	for _, a := range inScope(all, client.Installation, namespaces) {
-		q := plan(a, wish{verb: remove, installation: client.Installation}, time.Time{})
+		q := plan(a, wish{Intent: floor.Intent{Action: floor.Remove, Installation: client.Installation}}, time.Time{})
 		var changes []string
 		for i, name := range [...]string{a.Field(), "averageUtilization", "stabilizationWindowSeconds"} {
-			if f := q.record.fields[i]; f.changes() {
-				changes = append(changes, fmt.Sprintf("%s %s -> %s", name, f.Live, max(f.value, loan.Unset)))
+			if f := q.record.Fields[i]; f.Changes() {
+				changes = append(changes, fmt.Sprintf("%s %s -> %s", name, f.Live, max(f.Desired, loan.Unset)))
 			}
 		}
 		switch {
 		case !q.due():
 			continue
-		case q.deleted:
+		case q.Deleted:
 			changes = []string{"delete it: self-scaling has created it"}
 		case len(changes) == 0:
 			changes = []string{"remove the annotations"}
@@ -93,7 +94,7 @@ func ListBorrowed(ctx context.Context, client *cluster.Client, namespaces ...str
 // Release restores the user's number and target in one autoscaler and removes the annotations.
 // It ignores an autoscaler that has no annotation or no longer exists. It updates a.
 func Release(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler) error {
-	_, err := write(ctx, client, a, time.Time{}, always(wish{verb: release}))
+	_, err := write(ctx, client, a, time.Time{}, always(wish{Intent: floor.Intent{Action: floor.Release}}))
 	return err
 }
 
@@ -104,14 +105,14 @@ func (w *Writer) releaseAll(ctx context.Context, c *cluster.Component) error {
 		errs = append(errs, w.releaseOurs(ctx, c))
 	}
 	for _, a := range c.Owner.Users {
-		_, err := write(ctx, w.client, a, time.Time{}, always(wish{verb: withdraw}))
+		_, err := write(ctx, w.client, a, time.Time{}, always(wish{Intent: floor.Intent{Action: floor.Withdraw}}))
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
 
 func (w *Writer) releaseOurs(ctx context.Context, c *cluster.Component) error {
-	_, err := write(ctx, w.client, c.Owner.Ours, time.Time{}, always(wish{verb: remove}))
+	_, err := write(ctx, w.client, c.Owner.Ours, time.Time{}, always(wish{Intent: floor.Intent{Action: floor.Remove}}))
 	if err == nil {
 		c.Owner.Ours = nil
 	}

@@ -15,35 +15,43 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
+// wish is what a writer wants of one autoscaler.
+type wish struct {
+	floor.Intent
+	whole *unstructured.Unstructured // with a decision, the autoscaler that self-scaling creates
+}
+
 // request is the next request for an autoscaler.
 type request struct {
-	outcome
-	record record
+	floor.Outcome
+	record floor.Record
 	create *unstructured.Unstructured
 	patch  map[string]any
 }
 
-func (q *request) due() bool { return q.deleted || q.create != nil || q.patch != nil }
+func (q *request) due() bool { return q.Deleted || q.create != nil || q.patch != nil }
 
 // rise returns the number of replicas that the request adds to the minimum.
 func (q *request) rise() loan.Value {
-	f := q.record.fields[loan.Floor]
-	return f.value - f.Live
+	f := q.record.Fields[loan.Floor]
+	return f.Desired - f.Live
 }
 
 // plan returns the request that brings an autoscaler nearer to a wish. Values and their record always
 // change in one request. The API server makes self-scaling the manager of what it changes, so a second
 // request gives up that claim, unless admission has done so.
 func plan(a *cluster.Autoscaler, w wish, now time.Time) request {
-	r, out := next(read(a), w, now)
-	q := request{outcome: out, record: r}
-	if out.untouched || out.deleted {
+	before, stored := read(a)
+	r, out := floor.Next(before, w.Intent, now)
+	q := request{Outcome: out, record: r}
+	if out.Untouched || out.Deleted {
 		return q
 	}
-	marks := r.marks()
+	marks := marksOf(&r)
 	if w.whole != nil && a.Object.GetResourceVersion() == "" {
 		marks[cluster.AnnotationOwned] = "true"
 		q.create = w.whole.DeepCopy()
@@ -53,19 +61,19 @@ func plan(a *cluster.Autoscaler, w wish, now time.Time) request {
 	var claims [len(loan.Fields)]loan.Claim
 	unsettled := loan.Claimed(a.Object)
 	for _, name := range loan.Fields {
-		f := r.fields[name]
-		claims[name] = loan.Claim{By: f.By, Lent: f.borrowed() || f.changes()}
+		f := r.Fields[name]
+		claims[name] = loan.Claim{By: f.By, Lent: f.Overridden() || f.Changes()}
 		unsettled = unsettled || !claims[name].Lent && name.Lent(a.Object)
 	}
-	if r.paused {
+	if r.Paused {
 		w.whole = nil
 	}
 	spec := specPatch(a, &r, w.whole)
-	if len(spec) == 0 && maps.Equal(marks, r.stored) && (r.owned || !unsettled) {
+	if len(spec) == 0 && maps.Equal(marks, stored) && (r.Owned || !unsettled) {
 		return q
 	}
 	annotations := map[string]any{}
-	for name := range r.stored {
+	for name := range stored {
 		annotations[name] = nil
 	}
 	for name, value := range marks {
@@ -73,7 +81,7 @@ func plan(a *cluster.Autoscaler, w wish, now time.Time) request {
 	}
 	// With the version, the API server refuses the request if the autoscaler has changed since it was read.
 	metadata := map[string]any{"resourceVersion": a.Object.GetResourceVersion(), "annotations": annotations}
-	if !r.owned {
+	if !r.Owned {
 		metadata["managedFields"] = loan.Managers(a.Object, claims, marks)
 	}
 	q.patch = map[string]any{"metadata": metadata, "spec": spec}
@@ -81,7 +89,7 @@ func plan(a *cluster.Autoscaler, w wish, now time.Time) request {
 }
 
 // specPatch returns the merge patch of the spec.
-func specPatch(a *cluster.Autoscaler, r *record, whole *unstructured.Unstructured) map[string]any {
+func specPatch(a *cluster.Autoscaler, r *floor.Record, whole *unstructured.Unstructured) map[string]any {
 	spec := map[string]any{}
 	if whole != nil { // other fields that a user has set stay
 		wanted, _ := whole.Object["spec"].(map[string]any)
@@ -93,8 +101,8 @@ func specPatch(a *cluster.Autoscaler, r *record, whole *unstructured.Unstructure
 		}
 	}
 	for _, name := range loan.Fields {
-		switch n, set := r.fields[name].value.Number(); {
-		case !r.fields[name].changes():
+		switch n, set := r.Fields[name].Desired.Number(); {
+		case !r.Fields[name].Changes():
 		case name == loan.Target:
 			spec[cluster.MetricsField] = a.WithTarget(n)
 		case name == loan.Window && set:
@@ -130,7 +138,7 @@ func send(ctx context.Context, objects dynamic.ResourceInterface, o *unstructure
 	switch {
 	case q.create != nil:
 		return objects.Create(ctx, q.create, metav1.CreateOptions{FieldManager: cluster.FieldManager})
-	case q.deleted: // the workload keeps its replicas
+	case q.Deleted: // the workload keeps its replicas
 		uid := o.GetUID()
 		return o, objects.Delete(ctx, o.GetName(), metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &uid}})
 	}
@@ -151,37 +159,37 @@ const mostRequests = 8
 
 // write sends requests until an autoscaler is as wished, and updates a. It decides again after each
 // answer, and after a conflict. It returns the outcome of the first request that succeeded.
-func write(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, now time.Time, wished wisher) (outcome, error) {
+func write(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, now time.Time, wished wisher) (floor.Outcome, error) {
 	objects := client.Dynamic.Resource(a.Resource).Namespace(a.Object.GetNamespace())
 	name := a.String() + " in " + a.Object.GetNamespace()
-	done := outcome{untouched: true}
+	done := floor.Outcome{Untouched: true}
 	for sent := 0; ; sent++ {
 		w := wished(a)
-		w.installation = client.Installation
+		w.Installation = client.Installation
 		q := plan(a, w, now)
 		if !q.due() {
-			done.foreign = q.foreign
+			done.Foreign = q.Foreign
 			return done, nil
 		}
 		if sent == mostRequests {
 			return done, schemas.Errorf(schemas.CodeConflict, "write %s: somebody else has changed it after each of %d requests", name, sent)
 		}
 		o, err := send(ctx, objects, a.Object, &q)
-		if err == nil && done.untouched {
-			done = q.outcome
+		if err == nil && done.Untouched {
+			done = q.Outcome
 		}
-		if apierrors.IsConflict(err) && !q.deleted {
+		if apierrors.IsConflict(err) && !q.Deleted {
 			o, err = objects.Get(ctx, a.Object.GetName(), metav1.GetOptions{})
 		}
 		switch {
-		case apierrors.IsNotFound(err) && w.verb != decide: // it was deleted with its record
+		case apierrors.IsNotFound(err) && w.Action != floor.Decide: // it was deleted with its record
 			return done, nil
-		case q.deleted:
+		case q.Deleted:
 			return done, cluster.Error("delete "+name, err)
 		case err != nil:
 			return done, cluster.Error("write "+name, err)
 		}
-		if a.Object = o; w.whole != nil && (!done.untouched || !a.Owned()) { // one request does all, and only to ours
+		if a.Object = o; w.whole != nil && (!done.Untouched || !a.Owned()) { // one request does all, and only to ours
 			return done, nil
 		}
 	}

@@ -6,7 +6,6 @@ package catalog
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -182,25 +182,20 @@ func (c *Catalog) Problem(id schemas.ComponentID) error {
 func (c *Catalog) GiveBack(id schemas.ComponentID, ours bool) string {
 	e := c.entries[id]
 	if e == nil {
-		return absent
+		return floor.Facts{Gone: absent}.Reason()
 	}
 	return e.giveBack(c.policies.Paused(id), ours)
 }
 
 func (e *entry) giveBack(paused, ours bool) string {
-	switch {
-	case paused:
-		return cluster.Paused
-	case e.problem != nil:
-		return ""
-	case e.policy.Mode != schemas.Auto:
-		return fmt.Sprintf("the mode is %s", e.policy.Mode)
-	case e.component.Unknown:
-		return ""
-	case ours && !e.policy.CreateHPA:
-		return cluster.NoHPAWanted
+	facts := floor.Facts{Paused: paused}
+	if e.problem == nil {
+		facts.Mode = e.policy.Mode
 	}
-	return e.component.Target.Hindrance()
+	if e.problem == nil && !e.component.Unknown {
+		facts.UnwantedHPA, facts.Hindrance = ours && !e.policy.CreateHPA, e.component.Target.Hindrance()
+	}
+	return facts.Reason()
 }
 
 // GiveBackUnder is [Catalog.GiveBack] with policies that were read later: a pause or another mode in them

@@ -22,6 +22,7 @@ import (
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 	"github.com/self-scaling/self-scaling/controller/cluster/watch"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -332,27 +333,17 @@ func (cl *Cluster) unwanted(keep func(schemas.ComponentID) bool, read func() wis
 	return func(id schemas.ComponentID, ours bool) string {
 		c := found[id]
 		if c == nil && !keep(id) {
-			return "the component is gone"
+			return floor.Facts{Gone: "the component is gone"}.Reason()
 		}
 		if c == nil { // not discovered yet
 			c, ours = &cluster.Component{ID: id}, false // whether it may keep its autoscaler is unknown
 		}
 		w := read()
-		if w.paused || w.policies.Paused(id) {
-			return cluster.Paused
+		facts := floor.Facts{Paused: w.paused || w.policies.Paused(id), Distrusted: !keep(id)}
+		if policy, err := w.policies.Policy(c); cmp.Or(err, w.err, w.blocked(id)) == nil {
+			facts.Mode, facts.UnwantedHPA = policy.Mode, ours && !policy.CreateHPA
 		}
-		policy, err := w.policies.Policy(c)
-		switch {
-		case err != nil, w.err != nil, w.blocked(id) != nil:
-		case policy.Mode != schemas.Auto:
-			return "the mode is " + string(policy.Mode)
-		case ours && !policy.CreateHPA:
-			return cluster.NoHPAWanted
-		}
-		if !keep(id) {
-			return bind.OnlyTuning
-		}
-		return ""
+		return facts.Reason()
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -41,9 +42,9 @@ type Field int
 
 // The fields. A ScaledObject has only the first one.
 const (
-	Floor  Field = iota // the minimum number of replicas
-	Target              // the target CPU utilization, in percent
-	Window              // the stabilization window for scaling down, in seconds
+	Floor  Field = floor.MinReplicas // the minimum number of replicas
+	Target Field = floor.Target      // the target CPU utilization, in percent
+	Window Field = floor.Window      // the stabilization window for scaling down, in seconds
 )
 
 // Fields are all fields.
@@ -59,7 +60,7 @@ func (f Field) OwnMark() string {
 	return [...]string{Prefix + "user-min-replicas", Prefix + "user-target", Prefix + "user-stabilization-window"}[f]
 }
 
-// ResetsMark returns the annotation with the [Resets] of the field.
+// ResetsMark returns the annotation with the [floor.Resets] of the field.
 func (f Field) ResetsMark() string {
 	return [...]string{Prefix + "resets", Prefix + "target-resets", Prefix + "stabilization-window-resets"}[f]
 }
@@ -77,35 +78,15 @@ func (f Field) Path(o *unstructured.Unstructured) []string {
 	return []string{"spec", "minReplicas"}
 }
 
-// Value is the value of a field: a number from 0 on, or one of the constants.
-type Value int32
+// Value is the value of a field.
+type Value = floor.Value
 
 // The values of a field that is absent.
 const (
-	Unset Value = -1
-	None  Value = -2 // a window is absent together with the whole behavior
-	// Hollow is a window that is gone from the behavior that it has brought. No record has this value.
-	Hollow Value = -3
+	Unset  = floor.Unset
+	None   = floor.None
+	Hollow = floor.Hollow
 )
-
-// Number returns the number, or false if there is none.
-func (v Value) Number() (int32, bool) { return int32(max(v, 0)), v >= 0 }
-
-// Is reports whether two values are the same number, or both absent. A [Hollow] behavior still has to go.
-func (v Value) Is(other Value) bool {
-	return max(v, Unset) == max(other, Unset) && (v == Hollow) == (other == Hollow)
-}
-
-// String spells the value for an annotation.
-func (v Value) String() string {
-	switch v {
-	case Unset, Hollow:
-		return "unset"
-	case None:
-		return "none"
-	}
-	return strconv.Itoa(int(v))
-}
 
 // Parse reads the first word of an annotation.
 func Parse(text string) (Value, bool) {
@@ -173,27 +154,10 @@ func (f Field) Live(o *unstructured.Unstructured) Value {
 	return At(o.Object, f.Path(o)...)
 }
 
-// State is the state of a field.
-type State struct {
-	Live Value // in the field
-	Own  Value // the user's
-	// Asked is the value that self-scaling has written in place of the user's, or 0. Reset means that
-	// somebody has changed the field since the last write.
-	Asked Value
-	Reset bool
-	// Lowered means that this change has set a value below the user's recorded one.
-	Lowered bool
-	// By are the field managers that have sent Own with a server-side apply.
-	By []string
-}
-
-// Borrowed reports whether the field has another value than the user's.
-func (s State) Borrowed() bool { return !s.Live.Is(s.Own) }
-
 // Read returns the state of the field.
-func (f Field) Read(o *unstructured.Unstructured) State {
+func (f Field) Read(o *unstructured.Unstructured) floor.State {
 	marks, live, claims := o.GetAnnotations(), f.Live(o), f.claims(o)
-	s := State{Live: live, Own: live, By: claims.applied}
+	s := floor.State{Live: live, Own: live, By: claims.applied}
 	written, marked := Parse(marks[f.Mark()])
 	if !marked {
 		return s

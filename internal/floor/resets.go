@@ -1,4 +1,4 @@
-package loan
+package floor
 
 import (
 	"fmt"

@@ -1,0 +1,207 @@
+package floor
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Action is what a writer wants to do with an autoscaler.
+type Action int
+
+// The actions.
+const (
+	Decide   Action = iota // apply a new decision
+	Follow                 // change the live floor
+	Tick                   // do what is due: expire, move, write again after a reset
+	Expire                 // only expire
+	Untune                 // restore the target and the window, and otherwise tick
+	Withdraw               // restore everything, but keep a backoff
+	Release                // restore everything
+	Remove                 // the same, and delete an autoscaler that self-scaling has created
+	Forget                 // remove a copy of a record, and change no value
+)
+
+// Intent is an action with its arguments.
+type Intent struct {
+	Action       Action
+	Installation string // of the writer; without one, it may change every record
+	Why          string // the reason for a release
+
+	Decision *schemas.Decision
+	// Workload is the [Autoscaler.ScaleTarget] that the decision is about. It may be empty.
+	Workload string
+	// OwnedTarget is not nil if the decision is for an HPA of self-scaling. It is the target of its manifest.
+	OwnedTarget *Value
+
+	Live schemas.LiveFloor
+}
+
+// Outcome is what happens on the way from one record to the next.
+type Outcome struct {
+	Untouched bool // nothing is written
+	Foreign   bool // because the record is that of another installation
+	Deleted   bool
+
+	Why       string // everything is restored for this reason
+	Expired   bool
+	Untuned   bool // only the target and the window are restored
+	Moved     bool // the time of the next planned floor has come
+	Reapplied bool // a field is overridden again after a reset
+	Contested bool // a field is given up after too many resets
+}
+
+// Next decides every write to an autoscaler. Once its result is written, the same intent changes nothing
+// more. So a writer can stop after any request, and any other writer can go on.
+func Next(r Record, in Intent, now time.Time) (Record, Outcome) {
+	expired := !now.Before(r.Expires)
+	foreign := in.Installation != "" && r.Installation != "" && in.Installation != r.Installation
+	switch {
+	case in.Action != Decide && !r.Recorded && !r.Owned: // the writer may still have to clean up
+		return r, Outcome{Untouched: in.Action == Expire}
+	case foreign && (in.Action != Decide || !expired):
+		return r, Outcome{Untouched: true, Foreign: true}
+	case in.Action == Forget:
+		for i := range r.Fields {
+			r.Fields[i].Own = r.Fields[i].Live
+		}
+		return r.ended(), Outcome{}
+	case in.Action == Remove && r.Owned:
+		return r, Outcome{Deleted: true, Why: in.Why}
+	case r.Paused:
+		return r.ended(), Outcome{Why: cmp.Or(in.Why, Paused)}
+	case cmp.Or(in.Workload, r.Workload, r.ScaleTarget) != r.ScaleTarget:
+		return r.ended(), Outcome{Why: "the autoscaler scales another workload now"}
+	case r.Contested != "":
+		if in.Action != Release && in.Action != Remove && !expired && r.Contested == r.SetBy {
+			return r.restored(), Outcome{}
+		}
+		r = r.ended()
+		if in.Action != Decide {
+			return r, Outcome{}
+		}
+	}
+	if r.Fields[Target].Lowered && !r.Owned { // both were chosen for the user's earlier target
+		r.Target, r.Window = 0, 0
+	}
+	switch in.Action {
+	case Decide:
+		return r.decide(in, now)
+	case Follow:
+		return r.follow(in.Live, now)
+	case Withdraw, Release, Remove:
+		return r.restored(), Outcome{Why: in.Why}
+	}
+	switch {
+	case expired && r.Owned && !r.Fields[MinReplicas].Borrowed():
+		return r.restored(), Outcome{}
+	case expired:
+		return r.restored(), Outcome{Why: "it has expired", Expired: true}
+	case in.Action == Untune && (r.Target > 0 || r.Window > 0):
+		r.Target, r.Window = 0, 0
+		untuned, out := r.apply(now)
+		out.Untuned = true
+		return untuned, out
+	case in.Action == Expire, r.Owned && len(r.at(now).Floors) == len(r.Floors):
+		return r, Outcome{Untouched: true}
+	}
+	return r.apply(now)
+}
+
+// ended is [Record.restored] without a backoff.
+func (r Record) ended() Record {
+	r.Contested = ""
+	return r.restored()
+}
+
+// apply gives each field the value that the plan asks for at an instant, unless it is contested.
+func (r Record) apply(now time.Time) (Record, Outcome) {
+	floors := len(r.Floors)
+	r.Plan = r.at(now)
+	out := Outcome{Moved: len(r.Floors) < floors}
+	for i, desired := range r.desired() {
+		f := &r.Fields[i]
+		if f.Resets.Contested() && !now.Before(f.Resets.Until()) {
+			f.Resets = Resets{}
+		}
+		f.Desired = desired
+		if f.Reset && f.Overridden() && !r.Owned && !f.Resets.Contested() {
+			f.Resets = f.Resets.Add(now)
+			out.Contested = out.Contested || f.Resets.Contested()
+			out.Reapplied = out.Reapplied || !f.Resets.Contested()
+		}
+		if f.Resets.Contested() {
+			f.Desired = f.Own
+		}
+	}
+	if resets := r.Fields[MinReplicas].Resets; resets.Contested() {
+		// The target and the window are safe only above floors.
+		r.Contested, r.Expires = r.SetBy, resets.Until()
+		return r.restored(), Outcome{Contested: true}
+	}
+	return r, out
+}
+
+// desired returns the value of each field: that of the plan where it applies, and otherwise the user's.
+func (r *Record) desired() (values [fieldCount]Value) {
+	for i, f := range r.Fields {
+		values[i] = f.Own
+	}
+	if n := r.Replicas(r.MaxReplicas); n > r.ownMinimum() {
+		values[MinReplicas] = Value(n)
+	}
+	if own := values[Target]; own > 0 && Value(r.Target) > own {
+		values[Target] = Value(r.Target)
+	}
+	if r.HPA && r.Window > 0 {
+		values[Window] = Value(r.Window)
+	}
+	return values
+}
+
+func (r Record) decide(in Intent, now time.Time) (Record, Outcome) {
+	d := in.Decision
+	r.Component, r.Workload, r.Installation = d.Component.String(), in.Workload, cmp.Or(in.Installation, r.Installation)
+	r.Plan = PlanOf(d, r.Live, now)
+	if in.OwnedTarget != nil {
+		return r.own(d, *in.OwnedTarget), Outcome{}
+	}
+	r.Plan = r.above(r.ownMinimum())
+	fromHPA := strings.HasPrefix(d.Policy.CPUUtilizationFrom, "HorizontalPodAutoscaler/")
+	if fromHPA && r.Fields[Target].Own < Value(percent(d.Policy.CPUUtilization)) { // lowered while the run was under way
+		r.Target, r.Window = 0, 0
+	}
+	return r.apply(now)
+}
+
+// own returns the record of an HPA that self-scaling creates. Its original values are those of the policy.
+func (r Record) own(d *schemas.Decision, target Value) Record {
+	r.Owned = true
+	r.Fields[MinReplicas].Own = Value(min(d.Policy.MinReplicas, d.MaxReplicas))
+	r.Fields[MinReplicas].Desired = Value(r.Replicas(d.MaxReplicas))
+	r.Fields[Target] = Field{State: State{Live: target, Own: target}, Desired: target}
+	if r.Target > 0 {
+		r.Fields[Target].Own = min(target, Value(percent(d.Policy.CPUUtilization)))
+	}
+	return r
+}
+
+// follow sets the live floor, where a decision allows one. It leaves expiry and resets to a tick.
+func (r Record) follow(live schemas.LiveFloor, now time.Time) (Record, Outcome) {
+	reset := !r.Owned && slices.ContainsFunc(r.Fields[:], func(f Field) bool { return f.Reset })
+	if r.Live == nil || !now.Before(r.Expires) || reset {
+		return r, Outcome{Untouched: true}
+	}
+	if live.Replicas > 0 && min(live.Replicas, r.MaxReplicas) <= r.ownMinimum() {
+		live = schemas.LiveFloor{}
+	}
+	// A floor keeps the explanation with which it began.
+	if live == *r.Live || live.Replicas > 0 && live.Replicas == r.Live.Replicas {
+		return r, Outcome{}
+	}
+	r.Live = &live
+	return r.apply(now)
+}
