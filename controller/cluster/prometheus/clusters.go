@@ -57,7 +57,7 @@ func (s *Source) clusters(ctx context.Context, in, some string, at time.Time) (s
 		case len(all) < 2:
 		case ofClusters.MatchString(string(label)) && all[0] != "":
 			return s.several(label, all), nil
-		case label.IsValidLegacy() && !ofOne.MatchString(string(label)):
+		case model.LegacyValidation.IsValidLabelName(string(label)) && !ofOne.MatchString(string(label)):
 			open = append(open, label)
 		}
 	}

@@ -102,7 +102,7 @@ type Labels map[string]string
 func (l *Labels) Set(text string) error {
 	for pair := range strings.SplitSeq(text, ",") {
 		name, value, ok := strings.Cut(strings.TrimSpace(pair), "=")
-		if !ok || !model.LabelName(name).IsValidLegacy() || value == "" {
+		if !ok || !model.LegacyValidation.IsValidLabelName(name) || value == "" {
 			return schemas.Errorf(schemas.CodeInvalidConfig, "must be a label and its value, such as cluster=eu-1, but is %q", pair)
 		}
 		if *l == nil {
