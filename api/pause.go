@@ -33,6 +33,9 @@ func (s *Server) addPause(api huma.API) {
 		paused              bool
 	}{{http.MethodPut, "pause", "Give back everything, and pause", true}, {http.MethodDelete, "resume", "End the pause of", false}} {
 		set := func(ctx context.Context, p *wire.ServicePath) (*pauseOutput, error) {
+			if p.Namespace == wire.NoNamespace {
+				p.Namespace = ""
+			}
 			if err := pauser.Pause(ctx, p.Namespace, p.Service, x.paused); err != nil {
 				return nil, fail(ctx, err)
 			}

@@ -189,17 +189,27 @@ func (c *Cluster) Bounds(id schemas.ComponentID) (minReplicas, maxReplicas int32
 	if w == nil {
 		return 0, 0, schemas.Errorf(schemas.CodeNotFound, "no workload %s in the cluster", id)
 	}
+	if b := w.delayed; b != nil {
+		return b.minReplicas, b.maxReplicas, nil
+	}
 	return w.spec.MinReplicas, w.spec.MaxReplicas, nil
 }
 
 // SetBounds writes the bounds of a component's autoscaler, as a change of the
 // object's spec would. They take effect at the next sync.
 func (c *Cluster) SetBounds(id schemas.ComponentID, minReplicas, maxReplicas int32) error {
+	return c.SetBoundsAfter(id, minReplicas, maxReplicas, 0)
+}
+
+// SetBoundsAfter is [Cluster.SetBounds] for bounds that the autoscaler sees only after a delay. They
+// replace earlier ones that it has not seen yet.
+func (c *Cluster) SetBoundsAfter(id schemas.ComponentID, minReplicas, maxReplicas int32, delay time.Duration) error {
 	return c.change(id, func(w *workload) error {
 		if minReplicas < min(1, w.MinReplicas) || maxReplicas < minReplicas || maxReplicas > schemas.MaxReplicas {
 			return schemas.Errorf(schemas.CodeInvalidConfig, "minReplicas and maxReplicas must be from 1 to %d and in order, but are %d and %d", schemas.MaxReplicas, minReplicas, maxReplicas)
 		}
-		w.spec.MinReplicas, w.spec.MaxReplicas = minReplicas, maxReplicas
+		w.delayed = &bounds{minReplicas, maxReplicas, w.now + delay}
+		w.seeBounds()
 		return nil
 	})
 }

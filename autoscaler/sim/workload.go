@@ -20,6 +20,7 @@ type workload struct {
 	config  *Config
 	now     time.Duration // since epoch before the start
 	spec    hpa.Spec
+	delayed *bounds // not yet in spec
 	state   hpa.State
 	targets []schemas.Resource // those of spec
 	// setup is what a source of usage reads of the workload. A change replaces it.
@@ -72,6 +73,19 @@ func newWorkload(config *Config, described *Workload) (*workload, error) {
 	return w, nil
 }
 
+// bounds are bounds of the autoscaler, and the instant from which it sees them.
+type bounds struct {
+	minReplicas, maxReplicas int32
+	from                     time.Duration
+}
+
+// seeBounds lets delayed bounds take effect if their time has come.
+func (w *workload) seeBounds() {
+	if b := w.delayed; b != nil && b.from <= w.now {
+		w.spec.MinReplicas, w.spec.MaxReplicas, w.delayed = b.minReplicas, b.maxReplicas, nil
+	}
+}
+
 // tune gives the autoscaler another target and window, or for 0 its own.
 func (w *workload) tune(target float64, window int32) {
 	setup, tuned := *w.setup, w.Workload.Workload
@@ -106,6 +120,7 @@ func (w *workload) run(to time.Time, observed bool) {
 	for w.time(w.now).Before(to) {
 		minute, read, podTime := w.judge(), w.read(), time.Duration(0)
 		for end := w.now + time.Minute; w.now < end; w.now += period {
+			w.seeBounds()
 			if n := w.sync(); n != w.replicas {
 				minute.Changes++
 				w.replicas = n

@@ -162,8 +162,7 @@ func (p Policies) Policy(c *Component) (schemas.Policy, error) {
 	}
 	if user := c.Owner.User; err == nil && user != nil {
 		b := user.Bounds()
-		out.MaxReplicas = max(1, min(out.MaxReplicas, b.Max))
-		out.MinReplicas = min(max(out.MinReplicas, b.Min), out.MaxReplicas)
+		floor.Confine(&out, b.Min, b.Max)
 		if _, ok := user.LiveTarget(); !ok || user.resets(loan.Target).Contested() { // there is no target to set
 			out.Tuning = ""
 		}

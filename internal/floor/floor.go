@@ -25,6 +25,13 @@ import (
 // Higher returns the floor that counts: the planned one or, up to maxReplicas, the live one.
 func Higher(planned, live, maxReplicas int32) int32 { return max(planned, min(live, maxReplicas)) }
 
+// Confine keeps the bounds of a policy within those of the user's autoscaler. The policy's bounds limit only
+// the floor: the autoscaler still scales up to its own maxReplicas.
+func Confine(p *schemas.Policy, minReplicas, maxReplicas int32) {
+	p.MaxReplicas = max(1, min(p.MaxReplicas, maxReplicas))
+	p.MinReplicas = min(max(p.MinReplicas, minReplicas), p.MaxReplicas)
+}
+
 // Plan is what a decision asks of an autoscaler.
 type Plan struct {
 	// Floors are the present planned floor, whose time is zero, and those that follow. It is never empty.

@@ -558,11 +558,11 @@ func TestChangeSettings(t *testing.T) {
 		fill(f[0], f[1])
 	}
 	// What breaks a rule is told in the words of the form.
-	fill("At least", "60")
+	fill("Lowest floor", "60")
 	p.click("dialog button", "Save")
-	p.sees("“At least” is 60, which is more than “At most” (20).")
+	p.sees("“Lowest floor” is 60, which is more than “Highest floor” (20).")
 	p.shoot("settings-refused")
-	fill("At least", "3")
+	fill("Lowest floor", "3")
 	fill("Target CPU use", "1")
 	p.click("dialog button", "Save")
 	p.sees("“Target CPU use of a pod, in %” must be a whole percentage from 2 to 1000, but is 1")

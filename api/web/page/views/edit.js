@@ -12,8 +12,8 @@ import {Dialog, Loading, toast} from '../ui.js';
 
 // numbers are the settings that are a number, with what is shown where none is set.
 const numbers = [
-  {name: 'minReplicas', label: 'At least', usual: c => c.policy.minReplicas},
-  {name: 'maxReplicas', label: 'At most', usual: c => c.policy.maxReplicas},
+  {name: 'minReplicas', label: 'Lowest floor', usual: c => c.policy.minReplicas},
+  {name: 'maxReplicas', label: 'Highest floor', usual: c => c.policy.maxReplicas},
   {name: 'cpuUtilization', label: 'Target CPU use of a pod, in %', usual: c => format.number(c.policy.cpuUtilization * 100)},
 ];
 
@@ -52,7 +52,7 @@ function Form({c, path, known, changed, close}) {
     // What is empty is known only if it was before.
     const [least, most] = ['minReplicas', 'maxReplicas'].map(name => (form[name] !== '' ? Number(form[name]) : own[name] == null ? c.policy[name] : NaN));
     if (least > most) {
-      setError({message: `“At least” is ${least}, which is more than “At most” (${most}).`});
+      setError({message: `“Lowest floor” is ${least}, which is more than “Highest floor” (${most}).`});
       return;
     }
     const patch = {};

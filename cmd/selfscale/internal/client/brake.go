@@ -30,7 +30,7 @@ func Pause(ctx context.Context, o cli.PauseOptions, c cli.Console) error {
 	p, err := api.Pause(ctx, s.namespace, s.name, o.Paused)
 	if err != nil {
 		if status, failed := api.Status(ctx); failed == nil && status.Paused == nil {
-			return schemas.Errorf(schemas.CodeInvalidConfig, "this server has no pause, because it is a demonstration or an earlier release: use selfscale manage --mode Off")
+			return schemas.Errorf(schemas.CodeInvalidConfig, "this server has no pause, because it is an earlier release: use selfscale manage --mode Off")
 		}
 		return err
 	}

@@ -2,7 +2,6 @@ package demo
 
 import (
 	"context"
-	"errors"
 	"math"
 	"slices"
 	"sync"
@@ -14,9 +13,9 @@ import (
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
-	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/controller"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -36,28 +35,13 @@ type Cluster struct {
 
 	mu       sync.Mutex
 	policies map[string]*v1alpha1.ScalingPolicy // by service
-	floors   map[schemas.ComponentID]floor
+	paused   []string                           // services, and "" for all
+	records  map[schemas.ComponentID]floor.Record
 	shadows  map[schemas.ComponentID]*schemas.LiveFloor // the live floors of mode Shadow
 
 	trainValues api.TrainValues
 
 	file string // the file with this state, or ""
-}
-
-// floor is a floor that was written.
-type floor struct {
-	replicas int32
-	expires  time.Time
-	decision schemas.Decision   // with the floors that follow
-	live     *schemas.LiveFloor // nil if there may be none
-}
-
-// at returns the higher one of the decided and the live floor.
-func (f *floor) at(now time.Time) int32 {
-	if f.live != nil {
-		return max(f.decision.FloorAt(now), f.live.Replicas)
-	}
-	return f.decision.FloorAt(now)
 }
 
 // NewCluster returns the cluster at the beginning of the replay. All of its services are
@@ -83,7 +67,7 @@ func NewClusterOf(workloads []sim.Workload, file string) (*Cluster, error) {
 	}
 	c := &Cluster{
 		sim: simulation, clock: clocktesting.NewFakeClock(ReplayStart),
-		policies: map[string]*v1alpha1.ScalingPolicy{}, floors: map[schemas.ComponentID]floor{},
+		policies: map[string]*v1alpha1.ScalingPolicy{}, records: map[schemas.ComponentID]floor.Record{},
 		trainValues: api.DefaultTrainValues(), file: file,
 	}
 	for _, id := range simulation.Components() {
@@ -197,47 +181,31 @@ func (c *Cluster) Policy(id schemas.ComponentID) schemas.Policy {
 
 func (c *Cluster) policy(id schemas.ComponentID) schemas.Policy {
 	base := c.base(id)
-	if p := c.policies[id.Service]; p != nil {
-		if policy, err := p.Policy(id.Component, base); err == nil { // only valid policies are stored
-			return policy
-		}
+	p := c.policies[id.Service]
+	if p == nil || c.sim.Workload(id) == nil {
+		return base
 	}
-	return base
+	policy, err := p.Policy(id.Component, base)
+	if err != nil { // only valid policies are stored
+		return base
+	}
+	floor.Confine(&policy, base.MinReplicas, base.MaxReplicas)
+	if c.isPaused(id.Service) {
+		policy.Mode = schemas.Off
+	}
+	return policy
 }
 
 // Moves implements the inference step's catalog: the controller is part of the program.
 func (c *Cluster) Moves(_, _ time.Time) bool { return true }
 
 // Target implements the inference step's catalog.
-func (c *Cluster) Target(id schemas.ComponentID) *framework.Target { return c.sim.Target(id) }
-
-// Binder returns the plugin that writes floors.
-func (c *Cluster) Binder() framework.BindPlugin { return &binder{c.sim.Binder(), c} }
-
-type binder struct {
-	framework.BindPlugin
-	cluster *Cluster
-}
-
-// Bind implements [framework.BindPlugin].
-func (b *binder) Bind(ctx context.Context, state *framework.CycleState, k *framework.Candidate, d *schemas.Decision) *framework.Status {
-	c := b.cluster
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	f := floor{expires: d.Expires, decision: schemas.Decision{MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Moves: d.Moves}}
-	f.live = d.Live.Keep(c.floors[k.Component].live)
-	f.replicas = f.at(c.clock.Now())
-	present := *d
-	present.MinReplicas = f.replicas
-	status := b.BindPlugin.Bind(ctx, state, k, &present)
-	if !status.IsSuccess() {
-		return status
+func (c *Cluster) Target(id schemas.ComponentID) *framework.Target {
+	t := c.sim.Target(id)
+	if t != nil {
+		t.MaxReplicas = c.sim.Workload(id).MaxReplicas
 	}
-	delete(c.floors, k.Component)
-	if w := c.sim.Workload(k.Component); w != nil && (replicas.Top(d) > w.MinReplicas || f.live != nil || d.Policy.TunedTarget > 0 || d.Policy.TunedWindow > 0) {
-		c.floors[k.Component] = f
-	}
-	return status
+	return t
 }
 
 // Discover implements [controller.Cluster].
@@ -253,9 +221,10 @@ func (c *Cluster) Discover(context.Context) ([]controller.Component, error) {
 		if least, _, err := c.sim.Bounds(id); err == nil {
 			x.MinReplicas = &least
 		}
-		f, ok := c.floors[id]
-		if x.Held, x.Live = ok, f.live; ok && f.replicas > w.MinReplicas {
-			x.Floor, x.Expires = &f.replicas, f.expires
+		r := c.read(id)
+		x.Held, x.Live, x.Paused = r.Recorded, r.Live, c.isPaused(id.Service)
+		if r.Fields[floor.MinReplicas].Overridden() {
+			x.Floor, x.Expires = x.MinReplicas, r.Expires
 		}
 		out = append(out, x)
 	}
@@ -273,60 +242,6 @@ func (c *Cluster) Publish(_ context.Context, states []controller.State) (int, er
 		}
 	}
 	return 0, nil
-}
-
-// ReconcileFloors implements [controller.Cluster].
-func (c *Cluster) ReconcileFloors(_ context.Context, now time.Time, keep func(schemas.ComponentID) bool) (controller.Reconciled, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var out controller.Reconciled
-	for _, id := range c.sim.Components() {
-		f, ok := c.floors[id]
-		switch {
-		case !ok:
-			continue
-		case !keep(id):
-			out.Released = append(out.Released, id)
-		case !now.Before(f.expires):
-			out.Expired = append(out.Expired, id)
-		default:
-			if err := c.move(id, f, now, &out.Moved); err != nil {
-				return out, err
-			}
-			continue
-		}
-		w := c.sim.Workload(id)
-		if err := errors.Join(c.sim.SetBounds(id, w.MinReplicas, w.MaxReplicas), c.sim.Tune(id, 0, 0)); err != nil {
-			return out, err
-		}
-		delete(c.floors, id)
-	}
-	return out, nil
-}
-
-// move sets the present number of a floor, and counts a change.
-func (c *Cluster) move(id schemas.ComponentID, f floor, now time.Time, changes *int) error {
-	before := f.replicas
-	f.replicas = f.at(now)
-	if c.floors[id] = f; f.replicas == before {
-		return nil
-	}
-	*changes++
-	return c.sim.SetBounds(id, f.replicas, f.decision.MaxReplicas)
-}
-
-// SetLiveFloors implements [controller.Cluster].
-func (c *Cluster) SetLiveFloors(_ context.Context, now time.Time, floors map[schemas.ComponentID]schemas.LiveFloor) (written int, err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for id, f := range c.floors {
-		if f.live != nil {
-			live := floors[id]
-			live.Replicas, f.live = min(live.Replicas, f.decision.MaxReplicas), &live
-			err = errors.Join(err, c.move(id, f, now, &written))
-		}
-	}
-	return written, err
 }
 
 // Recent implements [controller.Usage]. Like the autoscalers, it knows the usage of the minute before.

@@ -22,6 +22,7 @@ type state struct {
 	Now         time.Time                `json:"now"`
 	Policies    []v1alpha1.ScalingPolicy `json:"policies"`
 	TrainValues api.TrainValues          `json:"trainValues"`
+	Paused      []string                 `json:"paused,omitempty"`
 }
 
 // keepEvery is the time between two writes of the clock. A process that was killed
@@ -61,7 +62,7 @@ func (c *Cluster) restore() error {
 			c.policies[p.Spec.Service] = p
 		}
 	}
-	c.trainValues = s.TrainValues
+	c.trainValues, c.paused = s.TrainValues, s.Paused
 	if err := c.sim.Step(s.Now); err != nil {
 		return err
 	}
@@ -82,7 +83,7 @@ func (c *Cluster) keep(policies map[string]*v1alpha1.ScalingPolicy, values api.T
 	if c.file == "" {
 		return nil
 	}
-	s := state{Now: c.clock.Now().UTC(), TrainValues: values}
+	s := state{Now: c.clock.Now().UTC(), TrainValues: values, Paused: c.paused}
 	for _, name := range slices.Sorted(maps.Keys(policies)) {
 		s.Policies = append(s.Policies, *policies[name])
 	}
