@@ -11,7 +11,7 @@
 // test/load and busybox among them; kubectl, helm and argo must be in the PATH. What
 // needs the machine that the cluster runs on is skipped there.
 //
-// Some tests are run by hand, because they take long or break what others need:
+// Some tests belong to the tier .ci/long, because they take long or break what others need:
 // `make e2e-faults` kills each part of a run in its midst, `make e2e-scale` simulates
 // many components and pods, and `make e2e-balance` watches real autoscalers for most of
 // an hour. `make e2e-upgrade` upgrades each release, and rolls back.
