@@ -285,6 +285,15 @@ func TestAShortageWantsAttention(t *testing.T) {
 	}
 }
 
+func TestALimitingBudgetWantsAttention(t *testing.T) {
+	for message, want := range map[string]int{"Floors are limited.": 1, "": 0} {
+		w, _ := raised(t, func(d *schemas.Decision) { d.Budget = &schemas.BudgetAccount{Message: message} })
+		if got := read[wire.ComponentList](t, w, "/v1/components?state=attention").Items; len(got) != want || want > 0 && got[0].Decision.Budget.Message != message {
+			t.Errorf("with the message %q, these want attention: %+v", message, got)
+		}
+	}
+}
+
 func TestTheStatusNamesTheShippedModel(t *testing.T) {
 	for model, want := range map[string]bool{fmt.Sprintf("%x", sha256.Sum256(pretrained.Encoded())): true, "trained": false, "": false} {
 		w, _ := raised(t, func(d *schemas.Decision) { d.Model = model })

@@ -82,7 +82,7 @@ func (s *Server) roster() *roster {
 			f.decided = d
 			f.lost = d.Applied && d.Reason.HasFloor() && c.AutoscalerMin != nil && *c.AutoscalerMin < lowest(d, c.AutoscalerAt) && c.AutoscalerAt.After(d.Made.Add(writing))
 			f.raised = d.Applied && !f.lost && d.Present(&c.Component, now) > c.Policy.MinReplicas
-			f.attention = f.attention || d.Reason.WantsAttention() || d.Short
+			f.attention = f.attention || d.Reason.WantsAttention() || d.Short || d.BudgetLimited
 			f.rise = d.RiseAfter(now)
 		}
 		for len(balances) > 0 && schemas.ComponentID(balances[0].Component).Compare(id) < 0 {

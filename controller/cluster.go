@@ -115,6 +115,8 @@ type State struct {
 	Advice string
 	// Shortage says that the forecast of the next day needs more than maxReplicas. It is otherwise nil.
 	Shortage *schemas.Shortage
+	// Budget says that the budget limits the floors, and what a larger one would buy. It is otherwise empty.
+	Budget string
 }
 
 // Good reports whether the newest decision is as it should be: its floor applies, or would apply
@@ -164,7 +166,7 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 		s.Asked, s.Reason = nil, schemas.FloorReleased
 		s.Message = "no run has decided since " + decision.Time.UTC().Format(time.RFC3339) + ", and that decision has expired"
 	default:
-		s.Shortage = decision.Shortage
+		s.Shortage, s.Budget = decision.Shortage, decision.BudgetWarning()
 	}
 	return s
 }

@@ -143,6 +143,12 @@ func (c *Controller) tell(before, after map[schemas.ComponentID]State) {
 		case s.Floor == nil && old.Floor != nil:
 			say(false, "FloorEnded", "the operator's own minReplicas holds")
 		}
+		switch {
+		case s.Budget != "" && old.Budget == "":
+			say(true, "BudgetLimited", "%s", s.Budget)
+		case s.Budget == "" && old.Budget != "" && s.Good():
+			say(false, "BudgetSufficient", "the budget no longer limits the floors")
+		}
 		if old.Good() != s.Good() && s.Conflict == "" && s.Mode != schemas.Off && old.Mode != schemas.Off {
 			if s.Good() {
 				say(false, "ForecastUsed", "%s", s.Message)

@@ -48,6 +48,7 @@ type Metrics struct {
 
 	limit                                                     int
 	floorReplicas, replicas, forecastAge, accuracy, shortfall *prometheus.Desc
+	budgetLimited                                             *prometheus.Desc
 	// single has the metrics of single components. It is replaced as a whole.
 	single atomic.Pointer[[]prometheus.Metric]
 }
@@ -114,6 +115,7 @@ func NewMetrics(limit int) *Metrics {
 	m.floorReplicas = desc("floor_replicas", "The floor that the autoscaler has or, in mode Shadow, would have.")
 	m.replicas = desc("hpa_desired_replicas", "The number of replicas that the workload is set to.")
 	m.shortfall = desc("max_replicas_shortfall", "Pods that the forecast of the next day needs beyond maxReplicas. Other components have no series.")
+	m.budgetLimited = desc("budget_limited", "1 if the budget of the policy has limited the floors in the last day, or if a larger one would have prevented bad minutes. Other components have no series.", "mode")
 	m.forecastAge = desc("forecast_age_seconds", "How old the newest forecast is that was used.")
 	m.accuracy = desc("forecast_accuracy_ratio", "1 - error of the median forecast / usage over the last whole UTC day, at least 0.", "resource")
 	return m
@@ -124,7 +126,7 @@ func (m *Metrics) Describe(ch chan<- *prometheus.Desc) {
 	for _, c := range m.all {
 		c.Describe(ch)
 	}
-	for _, d := range []*prometheus.Desc{m.floorReplicas, m.replicas, m.forecastAge, m.accuracy, m.shortfall} {
+	for _, d := range []*prometheus.Desc{m.floorReplicas, m.replicas, m.forecastAge, m.accuracy, m.shortfall, m.budgetLimited} {
 		ch <- d
 	}
 }
@@ -183,6 +185,9 @@ func (m *Metrics) observe(states []State, now time.Time) {
 		}
 		if x := s.Shortage; x != nil { // also beyond the limit, because an alert depends on it
 			single = append(single, prometheus.MustNewConstMetric(m.shortfall, prometheus.GaugeValue, float64(x.Replicas-x.Allowed), s.ID.Namespace, s.ID.Service, s.ID.Component))
+		}
+		if s.Budget != "" {
+			single = append(single, prometheus.MustNewConstMetric(m.budgetLimited, prometheus.GaugeValue, 1, s.ID.Namespace, s.ID.Service, s.ID.Component, mode))
 		}
 		if i >= m.limit {
 			continue

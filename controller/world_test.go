@@ -204,6 +204,7 @@ func (r *runner) ids() []string {
 // world is an installation whose clock the test moves.
 type world struct {
 	shortage *schemas.Shortage // of the next decisions
+	budget   *schemas.BudgetAccount
 
 	applied bool // of the decisions
 	moves   []schemas.Move
@@ -357,7 +358,7 @@ func (w *world) decide(reason schemas.Reason, n int32, components ...string) {
 	for _, name := range components {
 		s.Decisions = append(s.Decisions, schemas.Decision{
 			Component: web(name), Time: now, Run: s.Run, Policy: schemas.DefaultPolicy(), From: now, To: now.Add(time.Hour),
-			MinReplicas: n, Moves: w.moves, Live: w.live, Shortage: w.shortage, MaxReplicas: 10, Reason: reason, Message: "because " + string(reason), Expires: now.Add(time.Hour), Applied: w.applied,
+			MinReplicas: n, Moves: w.moves, Live: w.live, Shortage: w.shortage, Budget: w.budget, MaxReplicas: 10, Reason: reason, Message: "because " + string(reason), Expires: now.Add(time.Hour), Applied: w.applied,
 		})
 	}
 	_, _, err := forecasts.Write(w.Context(), w.store, "test", s, nil)

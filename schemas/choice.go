@@ -52,6 +52,10 @@ type Choice struct {
 	Fallback *Outcome `json:"fallback,omitempty"`
 	// Reached is the highest usage that warm pods were seen at. An advised target stays below it.
 	Reached Level `json:"reached,omitzero"`
+	// IdleCPU is the cores that a pod was seen to use without load.
+	IdleCPU float64 `json:"idleCPU,omitempty"`
+	// Larger says what a larger budget would have bought. It is nil if that is hardly anything.
+	Larger *LargerBudget `json:"largerBudget,omitempty"`
 	// Timetable is for the live floors. It is nil if no bursts come at fixed minutes.
 	Timetable *Timetable `json:"timetable,omitempty"`
 	// Worse says how the component was worse off for a week than with its autoscaler alone,
@@ -62,12 +66,15 @@ type Choice struct {
 // WithoutLive returns the choice for a time without live floors.
 func (c *Choice) WithoutLive() *Choice {
 	floor := *cmp.Or(c.Fallback, &c.Alone)
-	return &Choice{Days: c.Days, Metric: c.Metric, PerPod: c.PerPod, Alone: c.Alone, Floor: floor, Best: floor, Reached: c.Reached, Worse: c.Worse}
+	return &Choice{Days: c.Days, Metric: c.Metric, PerPod: c.PerPod, Alone: c.Alone, Floor: floor, Best: floor, Reached: c.Reached, IdleCPU: c.IdleCPU, Larger: c.Larger, Worse: c.Worse}
 }
 
 // Explain says what the replay shows.
 func (c *Choice) Explain() string {
 	alone := fmt.Sprintf("In the last %d days, the autoscaler alone would have had %s", c.Days, minutes(c.Alone.Short))
+	if c.Floor.Quantile == 0 && c.Larger != nil {
+		return alone + ", and no floor within the budget would have been worth its price."
+	}
 	if c.Floor.Quantile == 0 {
 		return alone + ", and no floor would have been worth its price."
 	}

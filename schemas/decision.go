@@ -26,6 +26,8 @@ const (
 	NoRoom           Reason = "NoRoom"
 	NeverNeeded      Reason = "NeverNeeded"
 	TrafficCollapsed Reason = "TrafficCollapsed"
+	// OverBudget: the floor is limited to what the budget of the policy pays for.
+	OverBudget Reason = "OverBudget"
 
 	NotManaged         Reason = "NotManaged"         // mode Off
 	InvalidPolicy      Reason = "InvalidPolicy"      // the operator's policy cannot be read or breaks a rule
@@ -50,7 +52,7 @@ const (
 // earlier floor holds.
 func (r Reason) UsesForecast() bool {
 	switch r {
-	case FloorRaised, FloorLowered, FloorKept, FloorAnnounced, NoRoom, NeverNeeded:
+	case FloorRaised, FloorLowered, FloorKept, FloorAnnounced, NoRoom, NeverNeeded, OverBudget:
 		return true
 	}
 	return false
@@ -66,7 +68,7 @@ func (r Reason) HasFloor() bool {
 // people can do something about.
 func (r Reason) WantsAttention() bool {
 	switch r {
-	case InvalidPolicy, StaleSamples, NoRequests, NoLoad, NoForecast, InvalidForecast, ForecastOutOfRange, TargetNotScalable, NoAutoscaler, NoRoom, PluginError:
+	case InvalidPolicy, StaleSamples, NoRequests, NoLoad, NoForecast, InvalidForecast, ForecastOutOfRange, TargetNotScalable, NoAutoscaler, NoRoom, OverBudget, PluginError:
 		return true
 	}
 	return false
@@ -198,6 +200,8 @@ type Decision struct {
 	Plateau *Level `json:"plateau,omitempty"`
 	// Shortage warns that the forecast of the next day needs more pods than maxReplicas.
 	Shortage *Shortage `json:"shortage,omitempty"`
+	// Budget is the state of the budget. It is nil if the pods of the component were never measured.
+	Budget *BudgetAccount `json:"budget,omitempty"`
 	// Clamps holds the limits applied, in order: to the largest demand or, where
 	// there is none, to the operator's own minReplicas.
 	Clamps []Clamp `json:"clamps,omitempty"`

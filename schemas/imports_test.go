@@ -69,10 +69,10 @@ var ours = map[string][]string{
 	"autoscaler/replay":            {"schemas", "internal/floor", "autoscaler/replicas", "autoscaler/hpa"},
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/pretrained"},
-	"autoscaler/balance":           {"schemas", "internal/floor", "schemas/columnar", "autoscaler/live", "autoscaler/replay", "autoscaler/hpa", "store/..."},
+	"autoscaler/balance":           {"schemas", "internal/floor", "schemas/columnar", "autoscaler/framework", "autoscaler/internal/budget", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "store/..."},
 	"autoscaler/internal":          {"schemas", "forecast/nowcast"},
 	"autoscaler/live":              {"schemas", "autoscaler/internal/timetable", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
-	"autoscaler/tuning":            {"schemas", "autoscaler/framework", "autoscaler/internal/timetable", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
+	"autoscaler/tuning":            {"schemas", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
 	"internal/floor": {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
 
@@ -82,7 +82,7 @@ var ours = map[string][]string{
 	"jobs/dataset":   {"schemas", "schemas/columnar", "store/...", "jobs"},
 	"jobs/trainer":   {"schemas", "schemas/columnar", "store/...", "jobs", "forecast/calendar", "forecast/train"},
 	"jobs/review":    {"schemas", "schemas/columnar", "store/...", "jobs", "autoscaler/balance", "autoscaler/tuning"},
-	"jobs/inference": {"schemas", "store/...", "jobs", "autoscaler/framework/...", "autoscaler/tuning"},
+	"jobs/inference": {"schemas", "store/...", "jobs", "autoscaler/balance", "autoscaler/framework/...", "autoscaler/tuning"},
 
 	// The loop, over interfaces: no client of a cluster.
 	"controller":              {"schemas", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},

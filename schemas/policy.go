@@ -74,6 +74,9 @@ type Policy struct {
 	// Protection is the price of a minute with too few pods: the name of a price of package
 	// tuning, or a number.
 	Protection string `json:"protection,omitempty"`
+	// Budget is the share of the replica-hours of the autoscaler alone that floors may add. 0 means
+	// [DefaultBudget].
+	Budget float64 `json:"budget,omitempty"`
 	// Tuning is [TuningApply] if self-scaling sets the target of the autoscaler. Otherwise it
 	// only advises a better one.
 	Tuning string `json:"tuning,omitempty"`
@@ -238,6 +241,9 @@ func (p *Policy) Validate() error {
 	}
 	if !(p.MaxTarget >= 0 && p.MaxTarget <= 1 && p.TunedTarget >= 0 && p.TunedTarget <= 1) {
 		return Errorf(CodeInvalidConfig, "maxTarget and tunedTarget must be from 0 to 1, but are %v and %v", p.MaxTarget, p.TunedTarget)
+	}
+	if !(p.Budget >= 0 && p.Budget <= MaxBudget) {
+		return Errorf(CodeInvalidConfig, "budget must be a share from 0 to %d, but is %v", MaxBudget, p.Budget)
 	}
 	if p.MaxStep < 0 {
 		return Errorf(CodeInvalidConfig, "maxStep must not be negative, but is %d", p.MaxStep)

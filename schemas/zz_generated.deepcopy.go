@@ -90,6 +90,11 @@ func (in *Settings) DeepCopyInto(out *Settings) {
 		*out = new(string)
 		**out = **in
 	}
+	if in.Budget != nil {
+		in, out := &in.Budget, &out.Budget
+		*out = new(int32)
+		**out = **in
+	}
 	if in.Tuning != nil {
 		in, out := &in.Tuning, &out.Tuning
 		*out = new(string)

@@ -20,6 +20,8 @@ type Newest struct {
 	Applied    bool
 	// Short says that the forecast of the next day needs more than maxReplicas.
 	Short bool
+	// BudgetLimited says that the budget limits the floors.
+	BudgetLimited bool
 	// Made and Expires are the times of the decision and of its end.
 	Made, Expires time.Time
 	// rise is the largest rise of the floor that the forecasts announce, and later the largest one

@@ -136,7 +136,7 @@ func (v *View) loadSet(ctx context.Context, head artifact.Head) (_ *set, err err
 		at := &s.decisions[len(s.decisions)-1]
 		ahead[at.component] = replicas.NewOutlook(d, schemas.DefaultStep, schemas.DefaultHorizon)
 		s.newest = append(s.newest, Newest{
-			Component: v.names.name(at.component), Mode: d.Policy.Mode, Reason: at.reason, Floor: d.MinReplicas, Own: d.Policy.MinReplicas, Moves: d.Moves, Applied: d.Applied, Short: d.Shortage != nil, Made: d.Time, Expires: d.Expires,
+			Component: v.names.name(at.component), Mode: d.Policy.Mode, Reason: at.reason, Floor: d.MinReplicas, Own: d.Policy.MinReplicas, Moves: d.Moves, Applied: d.Applied, Short: d.Shortage != nil, BudgetLimited: d.BudgetWarning() != "", Made: d.Time, Expires: d.Expires,
 		})
 		s.shipped, s.trained = s.shipped || d.Model == shippedSum(), s.trained || d.Model != "" && d.Model != shippedSum()
 		data, err := json.Marshal(wire.NewDecision(d).Summary())

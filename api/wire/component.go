@@ -121,6 +121,7 @@ type Policy struct {
 	Quantile     float64 `json:"quantile" doc:"The quantile of the forecast that the floor is computed from, in percent. 0 means that a floor is not worth its price"`
 	QuantileFrom string  `json:"quantileFrom,omitempty" doc:"The source of quantile: policy, or replay if a replay of the last days has chosen it; absent for the default"`
 	Protection   string  `json:"protection,omitempty" doc:"The price of a bad minute, for that choice: economy, balanced, strict or a number"`
+	Budget       float64 `json:"budget,omitempty" doc:"The most that floors may add to the replica-hours of the autoscaler alone, in percent; absent for the default, 50"`
 	Tuning       string  `json:"tuning,omitempty" doc:"apply if self-scaling sets the target of the autoscaler; absent or advise if it only advises a better one"`
 	MaxTarget    float64 `json:"maxTarget,omitempty" doc:"The highest target CPU utilization that self-scaling sets or advises, in percent; absent for the default, 80"`
 	TunedTarget  float64 `json:"tunedTarget,omitempty" doc:"The target CPU utilization that self-scaling sets in the autoscaler, in percent; absent if the user's own holds"`
@@ -149,7 +150,7 @@ func NewPolicy(p *schemas.Policy) Policy {
 		Mode: p.Mode, MinReplicas: p.MinReplicas, MaxReplicas: p.MaxReplicas,
 		CPUUtilization: percent(p.CPUUtilization), MemoryUtilization: percent(p.MemoryUtilization), PeakUtilization: percent(p.PeakUtilization),
 		CPUUtilizationFrom: p.CPUUtilizationFrom, MemoryUtilizationFrom: p.MemoryUtilizationFrom, PeakUtilizationFrom: p.PeakUtilizationFrom,
-		Quantile: percent(p.Quantile), QuantileFrom: p.QuantileFrom, Protection: p.Protection, Tuning: p.Tuning, MaxTarget: percent(p.MaxTarget), TunedTarget: percent(p.TunedTarget), TunedWindow: p.TunedWindow,
+		Quantile: percent(p.Quantile), QuantileFrom: p.QuantileFrom, Protection: p.Protection, Budget: percent(p.Budget), Tuning: p.Tuning, MaxTarget: percent(p.MaxTarget), TunedTarget: percent(p.TunedTarget), TunedWindow: p.TunedWindow,
 		CPULimit: percent(p.CPULimit), Capacity: p.Capacity(schemas.CPU).String(),
 		LeadTime: p.LeadTime.String(), Hold: p.Hold.String(), MaxStep: p.MaxStep, Announced: p.Announced, CreateHPA: p.CreateHPA,
 		Load: p.Load, LoadPerPod: p.LoadPerPod, MaxWait: p.MaxWait, MetricKind: p.MetricKind, Queue: p.Queue,

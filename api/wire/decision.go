@@ -35,6 +35,7 @@ type Decision struct {
 	Memory           *PodMemory        `json:"memory,omitempty" doc:"Which part of the memory counts; absent if memory takes no part, or if the number of pods is unknown"`
 	Plateau          *Plateau          `json:"plateau,omitempty" doc:"Present while the autoscaler keeps its own target, because the pods went flat under a raised one"`
 	Shortage         *Shortage         `json:"shortage,omitempty" doc:"Present if the forecast of the next day needs more pods than maxReplicas"`
+	Budget           *Budget           `json:"budget,omitempty" doc:"The state of the budget; absent if the pods were never measured, and in a summary unless it limits the floors"`
 	MaxReplicas      int32             `json:"maxReplicas" doc:"The ceiling"`
 	Reason           schemas.Reason    `json:"reason" doc:"The reason, as a code" example:"FloorRaised"`
 	Message          string            `json:"message,omitempty" doc:"The reason, as a sentence"`
@@ -86,6 +87,31 @@ type Shortage struct {
 	Replicas int32     `json:"replicas" doc:"The highest number of pods that is needed"`
 	Allowed  int32     `json:"allowed" doc:"maxReplicas"`
 	From     time.Time `json:"from" doc:"The first time at which more are needed than allowed"`
+}
+
+// Budget is the state of a component's budget.
+type Budget struct {
+	Until       time.Time `json:"until" doc:"The end of the last minute that was counted"`
+	Share       float64   `json:"share" doc:"The budget as a share: 0.5 is 50 %"`
+	Reserve     float64   `json:"reserve" doc:"The pod-minutes that floors may still add; negative after they have added too many"`
+	Exhausted   bool      `json:"exhausted,omitempty" doc:"Whether floors pause until the reserve is half full again"`
+	MaxReplicas int32     `json:"maxReplicas" doc:"The highest floor that the reserve pays for"`
+	LimitedAt   time.Time `json:"limitedAt,omitzero" doc:"The last time at which the budget has kept a floor down"`
+	Message     string    `json:"message,omitempty" doc:"Present while the budget limits the floors: says so, and what a larger one would buy"`
+
+	Recent     float64   `json:"recent" doc:"The mean number of pods that the autoscaler alone would have had in the newest minutes"`
+	Usual      float64   `json:"usual" doc:"The same over about a day"`
+	Quietest   float64   `json:"quietest,omitempty" doc:"The lowest value of usual in about a week, which sets the size of the reserve"`
+	QuietestAt time.Time `json:"quietestAt,omitzero" doc:"The time of that value"`
+	Minutes    int       `json:"minutes" doc:"The number of minutes behind usual, up to a day"`
+	Surplus    int32     `json:"surplus,omitempty" doc:"The number of pods that floors had added an hour before until"`
+	Hottest    PodUsage  `json:"hottest,omitzero" doc:"The highest CPU usage of one pod in about a week"`
+}
+
+// PodUsage is the CPU usage of one pod at a time.
+type PodUsage struct {
+	Cores float64   `json:"cores"`
+	At    time.Time `json:"at"`
 }
 
 // Plateau is a CPU usage that pods may be unable to exceed.
@@ -174,6 +200,12 @@ func NewDecision(d *schemas.Decision) Decision {
 	if l := d.Live; l != nil {
 		w.Live = &Live{l.Price, l.PerPod, l.MaxReplicas, l.Metric}
 	}
+	if a := d.Budget; a != nil {
+		w.Budget = &Budget{
+			Until: a.Until, Share: a.Share, Reserve: a.Reserve, Exhausted: a.Exhausted, MaxReplicas: a.MaxReplicas, LimitedAt: a.LimitedAt, Message: a.Message,
+			Recent: a.Recent, Usual: a.Usual, Quietest: a.Quietest, QuietestAt: a.QuietestAt, Minutes: a.Minutes, Surplus: a.Surplus, Hottest: PodUsage(a.Hottest),
+		}
+	}
 	for _, m := range d.Moves {
 		w.Moves = append(w.Moves, Move(m))
 	}
@@ -183,8 +215,12 @@ func NewDecision(d *schemas.Decision) Decision {
 	return w
 }
 
-// Summary returns the decision without policy, histories, mixtures, demands and clamps.
+// Summary returns the decision without policy, histories, mixtures, demands and clamps. It has the budget
+// only while that limits the floors.
 func (d Decision) Summary() Decision {
+	if d.Budget != nil && d.Budget.Message == "" {
+		d.Budget = nil
+	}
 	d.Policy, d.Histories, d.Mixtures, d.Demands, d.Clamps = nil, nil, nil, nil, nil
 	return d
 }
@@ -201,7 +237,7 @@ func (d *Decision) Record() (schemas.Decision, error) {
 		return record, schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", schemas.ComponentID(d.Component), err)
 	}
 	p := &record.Policy
-	for _, share := range []*float64{&p.CPUUtilization, &p.MemoryUtilization, &p.PeakUtilization, &p.Quantile, &p.MaxTarget, &p.TunedTarget, &p.CPULimit} {
+	for _, share := range []*float64{&p.CPUUtilization, &p.MemoryUtilization, &p.PeakUtilization, &p.Quantile, &p.MaxTarget, &p.Budget, &p.TunedTarget, &p.CPULimit} {
 		*share /= 100
 	}
 	return record, nil

@@ -36,6 +36,10 @@ type Past struct {
 	Decided []int32
 	// Policy is that of the component. Nil means the default.
 	Policy *schemas.Policy
+
+	// idleCPU and podMemory are those of [replay.Usage].
+	idleCPU   float64
+	podMemory *schemas.PodMemory
 }
 
 // moment is a minute under self-scaling.

@@ -143,7 +143,7 @@ func (p *Past) describe() (all []stretch, need []float64) {
 	if p.Policy != nil {
 		policy = *p.Policy
 	}
-	usage := replay.Usage{Start: p.Start, CPU: p.CPU, Memory: p.Memory, Load: p.Load, Pods: replay.Counts(p.Pods), Ready: replay.Counts(p.Ready)}
+	usage := replay.Usage{Start: p.Start, CPU: p.CPU, Memory: p.Memory, Load: p.Load, Pods: replay.Counts(p.Pods), Ready: replay.Counts(p.Ready), IdleCPU: p.idleCPU, PodMemory: p.podMemory}
 	startCPU := p.StartCPU()
 	for from := 0; from < len(p.Pods); {
 		s := stretch{from: from, to: p.end(from)}

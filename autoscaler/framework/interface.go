@@ -159,6 +159,8 @@ type Candidate struct {
 	LoadProblem string
 	// Plateau is that of the decision: see [schemas.Decision].
 	Plateau *schemas.Level
+	// Budget is the account that limits the floors. It is nil if the pods were never measured.
+	Budget *schemas.BudgetAccount
 	// Target is the workload of the component. It is nil if there is no cluster.
 	Target *Target
 	// Moves reports whether the controller changes the floor between this run and the next.

@@ -23,6 +23,10 @@ type Usage struct {
 	Load, Backlog []float64
 	// Pods counts all pods, and Ready those that are.
 	Pods, Ready []float64
+	// IdleCPU and PodMemory are what a longer time has shown of each pod, if these minutes are too few
+	// for that. Both are optional.
+	IdleCPU   float64
+	PodMemory *schemas.PodMemory
 }
 
 // Counts returns numbers of pods for a [Usage]. An unknown one is negative.
@@ -159,7 +163,10 @@ func (w *Workload) carry(t *schemas.Triggers, p *schemas.Policy, u *Usage) error
 // pods are never known, all of it is spread. So it is if they stay at the target of the autoscaler,
 // in bytes, although their number falls: it follows something else than the CPU, and gets no floor.
 func ofWork(u *Usage, target float64) (*schemas.PodMemory, []float64) {
-	m := replicas.FitMemory(u.CPU, u.Memory, u.Pods)
+	m := u.PodMemory
+	if m == nil {
+		m = replicas.FitMemory(u.CPU, u.Memory, u.Pods)
+	}
 	if m == nil {
 		return nil, u.Memory
 	}

@@ -40,7 +40,7 @@ func dropPerPod(cpu, ready []float64, minutes int) float64 {
 // withoutIdle returns the idle cores of a pod, and the demand without them. Below a twentieth of the
 // cores that the autoscaler aims at, they are noise. Above half of them, they are not believed.
 func withoutIdle(u *Usage, target float64) (float64, []float64) {
-	idle := min(idleOf(u.CPU, u.Ready), target/2)
+	idle := min(max(u.IdleCPU, idleOf(u.CPU, u.Ready)), target/2)
 	if idle <= target/20 {
 		return 0, u.CPU
 	}

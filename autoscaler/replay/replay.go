@@ -349,17 +349,27 @@ const LiveDelay = 30 * time.Second
 // RunLive is [Run] with a live floor for each minute as well, which holds from [LiveDelay] into its
 // minute on. Minutes after the last one have none.
 func RunLive(c Config, w *Workload, start time.Time, floors, live []int32, each func(*Minute)) (Totals, error) {
+	return RunFunc(c, w, start, len(floors), func(minute int) (int32, int32) {
+		if minute < len(live) {
+			return floors[minute], live[minute]
+		}
+		return floors[minute], 0
+	}, each)
+}
+
+// RunFunc is [RunLive] for some minutes whose floors depend on those before. It asks for the floor and
+// the live floor at the beginning of each minute.
+func RunFunc(c Config, w *Workload, start time.Time, minutes int, floors func(minute int) (planned, live int32), each func(*Minute)) (Totals, error) {
 	m, err := New(c, w, start)
 	if err != nil {
 		return Totals{}, err
 	}
 	var held int32
-	for i, planned := range floors {
+	for i := range minutes {
+		planned, live := floors(i)
 		planned = min(max(planned, w.MinReplicas), w.MaxReplicas)
 		m.spec.MinReplicas = floor.Higher(planned, held, w.MaxReplicas)
-		if held = 0; i < len(live) {
-			held = live[i]
-		}
+		held = live
 		minute := m.next(floor.Higher(planned, held, w.MaxReplicas))
 		if each != nil {
 			each(minute)

@@ -29,8 +29,8 @@
 // then is what the autoscaler itself will ask for.
 //
 // The largest demand is then limited, in this order, by the operator's bounds, by the
-// largest step up, and by the floor that is still held. [Announce] then raises it to what
-// people have announced for the same window.
+// largest step up, by the floor that is still held, and by the budget. [Announce] then raises
+// it to what people have announced for the same window.
 //
 // If the controller changes floors between runs, the time until the next decision has several
 // parts, and each has a floor of its own: see [MoveEvery].
@@ -89,6 +89,8 @@ type Input struct {
 	Moves bool
 	// Live allows live floors, if the decision has a floor that moves. It may be nil.
 	Live *schemas.Live
+	// Budget limits all floors that are not announced, except those of the classic formula. It may be nil.
+	Budget *schemas.BudgetAccount
 	// Allowed is maxReplicas of the autoscaler, if that is above the bound of the floor.
 	Allowed int32
 	// Event says that the decision is about an event of a calendar.
@@ -155,6 +157,9 @@ func Plan(in Input) schemas.Decision {
 	}
 
 	classic := in.Formula == schemas.FormulaClassic
+	if !classic {
+		openBudget(&d, in.Budget)
+	}
 	if c := d.Policy.Choice; c != nil && !classic { // which knows no quantile
 		from := d.Policy.CPUUtilizationFrom
 		d.Replay, d.Advice = c.Explain(), c.Advice(from)
@@ -173,7 +178,11 @@ func Plan(in Input) schemas.Decision {
 			Release(&d, schemas.WorseOff, c.Worse)
 			return d
 		}
-		Release(&d, schemas.NothingToGain, "the autoscaler alone has done as well on the last days")
+		why := "the autoscaler alone has done as well on the last days"
+		if largerBudget(&d.Policy) != nil {
+			why = "the floors that would have helped on the last days cost more than the budget"
+		}
+		Release(&d, schemas.NothingToGain, why)
 		return d
 	}
 	if !classic && in.Memory != nil && in.Policy.Names(schemas.Memory) && in.Forecasts[schemas.Memory] != nil {
@@ -248,13 +257,16 @@ func Plan(in Input) schemas.Decision {
 	if in.Formula == schemas.FormulaClassic {
 		d.MaxReplicas = d.MinReplicas + classicSpan
 	}
-	d.Moves = course.moves(&d, d.From.Add(in.Interval), top)
+	paid := withinBudget(&d)
+	d.Moves = course.moves(&d, d.From.Add(in.Interval), min(top, paid))
 	if len(course) > 0 {
 		d.Live = in.Live
+		limitLive(&d, paid)
 	}
 	Conclude(&d)
 	if in.Collapsed != "" && !classic && d.MinReplicas < floorBefore(&d) {
 		Keep(&d, schemas.TrafficCollapsed, in.Collapsed)
+		withinBudget(&d)
 	}
 	return d
 }
@@ -295,6 +307,8 @@ func Conclude(d *schemas.Decision) {
 		switch c.Name {
 		case ClampNeverNeeded:
 			d.Reason = schemas.NeverNeeded
+		case ClampBudget:
+			d.Reason = schemas.OverBudget
 		case ClampCapacity:
 			d.Reason = schemas.NoRoom
 		}

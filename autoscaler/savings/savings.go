@@ -37,6 +37,8 @@ type Workload struct {
 	Live bool
 	// Step is the time between two measurements, if the source says so.
 	Step time.Duration
+	// Budget is that of its policy: see [schemas.Policy].
+	Budget float64
 }
 
 // Borrows reports whether self-scaling can set the target and the window, and give them back.
@@ -144,7 +146,7 @@ type walk struct {
 func pastOf(w *Workload, to time.Time) *tuning.Past {
 	past := &tuning.Past{
 		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live && w.MeasuredEvery() == 1, KeepsWindow: !w.Borrows(),
-		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(),
+		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(), Budget: w.Budget,
 	}
 	for r, trace := range w.Demand {
 		if len(trace.Values) > 0 && w.Requests[r] > 0 {

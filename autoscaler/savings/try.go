@@ -94,7 +94,8 @@ func Try(w *Workload, from, to time.Time, ways []Way) ([]replay.Totals, error) {
 func (way *Way) past(w *Workload, to time.Time) *tuning.Past {
 	past := pastOf(w, to)
 	if p := way.Policy; p != nil {
-		past.MaxTarget, past.Live = p.MaxTarget, past.Live && p.Hold == 0 && p.MaxStep == 0
+		past.MaxTarget, past.Live = p.MaxTarget, past.Live && !replicas.Paced(p)
+		past.Budget = cmp.Or(p.Budget, past.Budget)
 	}
 	return past
 }

@@ -13,7 +13,7 @@ import (
 // Announced is [Review.Minutes] with announced floors as well. They play no part in a choice.
 func (r *Review) Announced(o *schemas.Outcome, announced schemas.Announcements, each func(*replay.Minute)) error {
 	s := settingOf(o)
-	floors := slices.Clone(r.floorsAt(s))
+	floors := make([]int32, r.days*minutesADay)
 	for _, a := range announced {
 		wanted := slices.Repeat([]int32{a.MinReplicas}, len(floors))
 		if a.Times > 0 {

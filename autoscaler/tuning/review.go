@@ -18,11 +18,12 @@ import (
 type setting struct {
 	quantile, target float64
 	stabilization    time.Duration
-	live             Price // of live floors, 0 for none
+	live             Price   // of live floors, 0 for none
+	budget           float64 // 0 for that of the past
 }
 
 func settingOf(o *schemas.Outcome) setting {
-	return setting{o.Quantile, o.Target, time.Duration(o.StabilizationSeconds) * time.Second, Price(o.LivePrice)}
+	return setting{quantile: o.Quantile, target: o.Target, stabilization: time.Duration(o.StabilizationSeconds) * time.Second, live: Price(o.LivePrice)}
 }
 
 // Review replays some days of a component, once for each setting that is asked for. It makes
@@ -34,6 +35,8 @@ type Review struct {
 	made     *made
 	withLive map[setting][]int32 // live floors
 	done     map[setting][]replay.Totals
+	limited  map[setting][]bool        // by day: the budget has kept a floor down
+	alone    []float64                 // the pods of each minute under the autoscaler alone
 	walked   map[Price]*schemas.Choice // for the last day
 }
 
@@ -50,9 +53,13 @@ type made struct {
 // known.
 func (p *Past) Review(from time.Time) *Review {
 	start := from.Add(-Days * day)
+	return newReview(p, start, &made{floors: map[setting][]int32{}})
+}
+
+func newReview(p *Past, start time.Time, m *made) *Review {
 	return &Review{
-		past: p, start: start, days: int(p.End.Sub(start) / day),
-		made: &made{floors: map[setting][]int32{}}, withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, walked: map[Price]*schemas.Choice{},
+		past: p, start: start, days: int(p.End.Sub(start) / day), made: m,
+		withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, limited: map[setting][]bool{}, walked: map[Price]*schemas.Choice{},
 	}
 }
 
@@ -60,7 +67,7 @@ func (p *Past) Review(from time.Time) *Review {
 func (r *Review) With(minReplicas int32) *Review {
 	past := *r.past
 	past.Workload.MinReplicas = minReplicas
-	return &Review{past: &past, start: r.start, days: r.days, made: r.made, withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, walked: map[Price]*schemas.Choice{}}
+	return newReview(&past, r.start, r.made)
 }
 
 // of returns what each day comes to with a setting.
@@ -83,15 +90,11 @@ func (r *Review) of(s setting) ([]replay.Totals, error) {
 
 // run replays the review with a setting, from the week before the first day on.
 func (r *Review) run(s setting, each func(*replay.Minute)) error {
-	return r.under(s, r.floorsAt(s), each)
+	return r.under(s, nil, each)
 }
 
-// under replays the review with the autoscaler and the live floors of a setting, and with decided floors.
-func (r *Review) under(s setting, floors []int32, each func(*replay.Minute)) error {
-	live, err := r.liveFloors(s)
-	if err != nil {
-		return err
-	}
+// under is [Review.run] with the floors that people have scheduled for each minute, which may be nil.
+func (r *Review) under(s setting, scheduled []int32, each func(*replay.Minute)) error {
 	w := r.past.Workload
 	if s.target > 0 {
 		w.SetTarget(s.target)
@@ -99,8 +102,42 @@ func (r *Review) under(s setting, floors []int32, each func(*replay.Minute)) err
 	if s.stabilization > 0 {
 		w.StabilizeDown(s.stabilization)
 	}
-	_, err = replay.RunLive(replay.Config{}, &w, r.start, floors, live, each)
+	none := r.floorsAt(setting{})
+	if scheduled == nil {
+		scheduled = none
+	}
+	if s == r.past.own() {
+		_, err := replay.Run(replay.Config{}, &w, r.start, scheduled, each)
+		return err
+	}
+	planned := r.floorsAt(s)
+	live, err := r.liveFloors(s)
+	if err != nil {
+		return err
+	}
+	if live == nil {
+		live = none
+	}
+	spent, err := r.spendingOf(s)
+	if err != nil {
+		return err
+	}
+	r.limited[s] = spent.limited
+	now := 0
+	_, err = replay.RunFunc(replay.Config{}, &w, r.start, len(planned), func(minute int) (int32, int32) {
+		now = minute
+		return max(scheduled[now], spent.limit(now, min(planned[now], w.MaxReplicas))), spent.limit(now, live[now])
+	}, func(m *replay.Minute) {
+		spent.count(now, m, scheduled[now])
+		each(m)
+	})
 	return err
+}
+
+// limitedIn reports whether the budget has kept a floor of a replayed setting down in the days before an end.
+func (r *Review) limitedIn(s setting, end time.Time) bool {
+	days, last := r.limited[s], int(end.Sub(r.start)/day)
+	return days != nil && slices.Contains(days[last-Days:last], true)
 }
 
 // Minutes replays the review with the setting of an outcome and calls each for every minute,

@@ -198,7 +198,7 @@ func TestTheChoiceObeysMaxStep(t *testing.T) {
 	short := map[int32]int{}
 	for _, step := range []int32{50, 2} {
 		p := policy()
-		p.MaxStep = step
+		p.MaxStep, p.Budget = step, schemas.MaxBudget
 		choices, err := tuning.Chosen(t.Context(), stored(t, p, map[string]func(time.Time) float64{"web": batches}), []schemas.Decision{{Component: component("web"), Policy: p}}, today)
 		if err != nil {
 			t.Fatal(err)

@@ -193,7 +193,7 @@ func choose(p *schemas.Policy, h *schemas.History, week *measured, before *schem
 	}
 	past := Past{
 		Workload: *w, Series: h.Series, End: end, LeadTime: p.LeadTime, Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before,
-		MaxStep: p.MaxStep, Hold: p.Hold,
+		MaxStep: p.MaxStep, Hold: p.Hold, Budget: p.Budget,
 		Measured: &replay.Trace{Start: w.Serving.Start, Values: week.CPU},
 		Live:     mayFollow(p, h.Requests), KeepsWindow: w.Load() != schemas.CPU || !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),
 	}

@@ -108,6 +108,8 @@ type Past struct {
 	// MaxStep and Hold are those of the policy. With either, floors change only with a decision.
 	MaxStep int32
 	Hold    time.Duration
+	// Budget is that of the policy: see [schemas.Policy].
+	Budget float64
 	// KeepsWindow means that self-scaling cannot set the stabilization window and give it back. One
 	// that is safe only under floors is then never chosen.
 	KeepsWindow bool
@@ -179,23 +181,20 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 	if err != nil {
 		return schemas.Choice{}, err
 	}
-	s := search{review: r, end: end, alone: alone, price: price, ladder: r.past.ladder()}
-	c := schemas.Choice{Days: Days, Alone: alone}
+	s := search{review: r, end: end, alone: alone, price: price}
+	c := schemas.Choice{Days: Days, Alone: alone, IdleCPU: r.past.Workload.IdleCPU}
 	if load := r.past.load(); load == schemas.Custom {
 		c.Metric, c.PerPod = cmp.Or(r.past.Series[load], &schemas.Series{Resource: load}).Name(), r.past.Workload.Serves(load)
 	}
-	if c.Floor, err = s.best(alone, []setting{own}); err != nil {
+	if c.Floor, c.Fallback, err = s.floor(); err != nil {
 		return c, err
 	}
 	if r.past.follows() {
-		fallback := c.Floor
-		c.Fallback, c.Timetable, s.ladder = &fallback, r.timetableAt(end), liveLadder(price)
-		if c.Floor, err = s.best(alone, []setting{own}); err != nil {
+		c.Timetable = r.timetableAt(end)
+	}
+	if s.limited {
+		if c.Larger, err = s.larger(&c.Floor); err != nil {
 			return c, err
-		}
-		// A rise at the same minute of each day needs no live floors.
-		if s.cost(&fallback) < s.cost(&c.Floor)*(1-margin) {
-			c.Floor = fallback
 		}
 	}
 	if c.Reached, err = r.reached(end, before); err != nil {
@@ -268,6 +267,37 @@ type search struct {
 	alone  schemas.Outcome
 	price  Price
 	ladder []setting // the floors that are tried
+	budget float64   // 0 for that of the past
+	// limited says that the budget has kept down a floor that was tried.
+	limited bool
+}
+
+// floor returns the best floor with the user's own autoscaler. If there may be live floors, it also returns
+// the best one without them. It leaves the ladder for other settings of the autoscaler.
+func (s *search) floor() (best schemas.Outcome, fallback *schemas.Outcome, err error) {
+	past := s.review.past
+	own := []setting{past.own()}
+	s.ladder = past.ladder()
+	if best, err = s.best(s.alone, own); err != nil {
+		return best, nil, err
+	}
+	if past.follows() {
+		planned := best
+		fallback, s.ladder = &planned, liveLadder(s.price)
+		if best, err = s.best(s.alone, own); err != nil {
+			return best, nil, err
+		}
+		// A rise at the same minute of each day needs no live floors.
+		if s.cost(fallback) < s.cost(&best)*(1-margin) {
+			best = planned
+		}
+	}
+	if s.limited {
+		cheaper := *s
+		cheaper.ladder = s.thrifty()
+		best, err = cheaper.best(best, own)
+	}
+	return best, fallback, err
 }
 
 func (s *search) cost(o *schemas.Outcome) float64 { return s.price.Cost(o, &s.alone) }
@@ -289,8 +319,15 @@ func (s *search) allows(o *schemas.Outcome) bool {
 func (s *search) best(least schemas.Outcome, among []setting) (schemas.Outcome, error) {
 	limit := s.cost(&least) * (1 - margin)
 	try := func(x setting) (schemas.Outcome, error) {
+		if x != s.review.past.own() {
+			x.budget = s.budget
+		}
 		o, err := s.review.outcome(x, s.end)
-		if c := s.cost(&o); err == nil && c < limit && s.allows(&o) {
+		limited := s.review.limitedIn(x, s.end)
+		s.limited = s.limited || limited
+		// Another target or window is given back as soon as floors are limited.
+		tuned := x.target != s.alone.Target || x.stabilization != 0
+		if c := s.cost(&o); err == nil && c < limit && s.allows(&o) && !(tuned && limited) {
 			least, limit = o, c
 		}
 		return o, err

@@ -25,6 +25,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/balance"
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/autoscaler/framework/runtime"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
@@ -252,6 +253,9 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 				candidates[i].Plateau, candidates[i].NotReplayed = plateaus[few[i].Component], refused[few[i].Component]
 				candidates[i].LoadProblem = problems[few[i].Component]
 				tuning.Prepare(candidates[i], choices[few[i].Component])
+			}
+			if err := balance.Charge(ctx, snapshot, candidates, choices, set.DataUntil); err != nil {
+				return nil, fmt.Errorf("count what floors have cost: %w", err)
 			}
 			if err := p.add(ctx, candidates); err != nil {
 				return nil, err

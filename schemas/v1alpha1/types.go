@@ -57,6 +57,8 @@ const (
 	ConditionConflict = "Conflict"
 	// ConditionMaxReplicasTooLow is there, and True, while a component has a warning about that.
 	ConditionMaxReplicasTooLow = "MaxReplicasTooLow"
+	// ConditionBudgetLimited is there, and True, while the budget limits the floors of a component.
+	ConditionBudgetLimited = "BudgetLimited"
 )
 
 // ScalingPolicyStatus is what became of the policy. It belongs to the
@@ -112,6 +114,8 @@ type ComponentStatus struct {
 	LiveMessage string `json:"liveMessage,omitempty"`
 	// Warning says that the forecast of the next day needs more than maxReplicas.
 	Warning string `json:"warning,omitempty"`
+	// Budget says that the budget limits the floors, and what a larger one would buy.
+	Budget string `json:"budget,omitempty"`
 	// Advice says that another target of the autoscaler would be better.
 	Advice string `json:"advice,omitempty"`
 	// NextFloor is the next floor that is announced, as in "20 at Fri 18:00".

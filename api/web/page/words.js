@@ -14,6 +14,7 @@ const reasons = {
   FloorAnnounced: {title: 'Floor announced', look: 'good', text: 'There is no forecast to act on, but somebody has announced a floor for this time.'},
   FloorReleased: {title: 'Floor released', look: 'quiet', text: 'There is no forecast to act on: your own minReplicas holds.'},
   NoRoom: {title: 'No room', look: 'warn', text: 'The cluster or a quota of the namespace has no room for the whole floor. It is limited, so that it does not push others out.'},
+  OverBudget: {title: 'Over budget', look: 'warn', text: 'The forecast asks for more pods than the budget of the policy pays for, so the floor is limited. Your autoscaler still adds pods as the load rises.'},
   NeverNeeded: {title: 'Far above any need', look: 'quiet', text: 'The forecast asks for far more than the component has ever needed. The floor is limited.'},
   TrafficCollapsed: {title: 'Traffic collapsed', look: 'warn', text: 'The usage has suddenly fallen far below all that was ever seen at this time of the day. The floor stays for up to two hours, because the users may come back at once.'},
   WorseOff: {title: 'Worse off', look: 'quiet', text: 'With floors, the component was worse off for a week than with its autoscaler alone. Your own minReplicas holds.'},
@@ -44,8 +45,14 @@ export function shortage(c, zone) {
   return s ? `Your maxReplicas of ${s.allowed} is too low from ${dayAndClock(instant(s.from), zone)}${zone === 'utc' ? ' UTC' : ''}: the forecast needs up to ${s.replicas} pods.` : '';
 }
 
+// overBudget says that the budget limits the floors and what a larger one would buy, or is empty.
+export const overBudget = c => (c.mode !== 'Off' && c.decision?.budget?.message) || '';
+
+// budget is the budget of a policy, in percent.
+export const budget = p => p.budget || 50;
+
 // fault says why a component needs attention.
-export const fault = c => c.hindrance || (c.policyError ? `The settings cannot be used: ${c.policyError}` : shortage(c, 'utc') || reason(c.decision?.reason).text);
+export const fault = c => c.hindrance || (c.policyError ? `The settings cannot be used: ${c.policyError}` : shortage(c, 'utc') || overBudget(c) || reason(c.decision?.reason).text);
 
 export const reasonCodes = Object.keys(reasons);
 
@@ -60,6 +67,7 @@ const clamps = {
   Announced: 'Announced',
   Capacity: 'Room for more pods',
   NeverNeeded: 'The most ever needed',
+  CostBudget: 'Your budget',
 };
 
 // modes gives the sentence about each mode, as in "Off: it neither forecasts nor decides."

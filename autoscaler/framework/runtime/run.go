@@ -199,6 +199,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		Previous:  c.Previous,
 		Moves:     c.Moves,
 		Live:      c.Live,
+		Budget:    c.Budget,
 		Allowed:   cmp.Or(c.Target, &framework.Target{}).MaxReplicas,
 		Event:     framework.ReadEvent(r.state),
 		Collapsed: collapsed(c),

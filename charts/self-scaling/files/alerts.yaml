@@ -81,6 +81,14 @@ groups:
           summary: The forecast of the next day needs more pods than maxReplicas allows
           description: Neither a floor nor the autoscaler goes beyond it. The status of the policy says how many are needed, and when.
           runbook_url: {{ $runbook }}#selfscalingmaxreplicastoolow
+      - alert: SelfScalingBudgetLimited
+        expr: max by (namespace, service, component) (selfscaling_budget_limited{mode="Auto"}) > 0
+        for: 30m
+        labels: {severity: info}
+        annotations:
+          summary: The budget limits the floors of {{ `{{ $labels.namespace }}/{{ $labels.service }}/{{ $labels.component }}` }}
+          description: The cost stays within the budget, and the HPA scales as usual, but some peaks get their pods late. The status of the ScalingPolicy says what a larger budget would buy.
+          runbook_url: {{ $runbook }}#selfscalingbudgetlimited
       - alert: SelfScalingInterfaceFails
         expr: sum(rate(selfscaling_http_request_duration_seconds_count{code=~"500|503"}[10m])) > 0.05 * sum(rate(selfscaling_http_request_duration_seconds_count[10m]))
         for: 10m

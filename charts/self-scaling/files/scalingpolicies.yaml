@@ -102,6 +102,12 @@ spec:
                 minLength: 1
                 maxLength: 8
                 pattern: ^(economy|balanced|strict|[1-9][0-9]{0,3})$
+              budget:
+                description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. It holds over any seven days, and one day may use twice its share. One extra pod on average is always allowed, and announced floors do not count. The default is 50: a workload that averages 10 pods under its HPA alone averages at most 15 with floors."
+                type: integer
+                format: int32
+                minimum: 2
+                maximum: 10000
               tuning:
                 description: "Who sets the target CPU utilization of the user's own HorizontalPodAutoscaler. advise: the user does, and self-scaling says which one would be better. apply: self-scaling sets it together with the floor, and gives the user's own back with it. The default is advise."
                 type: string
@@ -286,6 +292,12 @@ spec:
                       minLength: 1
                       maxLength: 8
                       pattern: ^(economy|balanced|strict|[1-9][0-9]{0,3})$
+                    budget:
+                      description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. It holds over any seven days, and one day may use twice its share. One extra pod on average is always allowed, and announced floors do not count. The default is 50: a workload that averages 10 pods under its HPA alone averages at most 15 with floors."
+                      type: integer
+                      format: int32
+                      minimum: 2
+                      maximum: 10000
                     tuning:
                       description: "Who sets the target CPU utilization of the user's own HorizontalPodAutoscaler. advise: the user does, and self-scaling says which one would be better. apply: self-scaling sets it together with the floor, and gives the user's own back with it. The default is advise."
                       type: string
@@ -459,6 +471,7 @@ spec:
                     message: {type: string}
                     liveMessage: {type: string, description: 'The reading that asks for the floor, if that is a live floor in mode Shadow.'}
                     warning: {type: string, description: 'Present if the forecast of the next day needs more than maxReplicas.'}
+                    budget: {type: string, description: 'Present while the budget limits the floors. It says what a larger budget would buy.'}
                     advice: {type: string, description: 'Another target of the autoscaler that would be better, as a replay of the last week shows.'}
                     nextFloor: {type: string, description: 'The next floor that is announced, such as 20 at Fri 18:00.'}
                     lastForecast: {type: string, format: date-time}

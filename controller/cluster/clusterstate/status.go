@@ -66,6 +66,13 @@ func Status(p *v1alpha1.ScalingPolicy, states []controller.State, now time.Time)
 	} else {
 		meta.RemoveStatusCondition(&s.Conditions, v1alpha1.ConditionMaxReplicasTooLow)
 	}
+	if i := slices.IndexFunc(s.Components, func(c v1alpha1.ComponentStatus) bool { return c.Budget != "" }); i >= 0 {
+		conditions = append(conditions, metav1.Condition{
+			Type: v1alpha1.ConditionBudgetLimited, Status: metav1.ConditionTrue, Reason: string(schemas.OverBudget), Message: s.Components[i].Name + ": " + s.Components[i].Budget,
+		})
+	} else {
+		meta.RemoveStatusCondition(&s.Conditions, v1alpha1.ConditionBudgetLimited)
+	}
 	for _, c := range conditions {
 		c.ObservedGeneration, c.LastTransitionTime = p.Generation, metav1.NewTime(now)
 		meta.SetStatusCondition(&s.Conditions, c)
@@ -106,7 +113,7 @@ func overridden(p, counts *v1alpha1.ScalingPolicy, now time.Time) v1alpha1.Scali
 func componentStatus(s *controller.State, before *v1alpha1.ComponentStatus) v1alpha1.ComponentStatus {
 	c := v1alpha1.ComponentStatus{
 		Name: s.ID.Component, Mode: s.Mode, Target: s.Target, Floor: s.Asked, Applied: s.Floor != nil,
-		Reason: s.Reason, Message: s.Message, Accuracy: s.Accuracy, Advice: s.Advice,
+		Reason: s.Reason, Message: s.Message, Accuracy: s.Accuracy, Advice: s.Advice, Budget: s.Budget,
 	}
 	if s.Mode == schemas.Shadow && s.Live != nil && s.Asked != nil && s.Live.Replicas == *s.Asked {
 		c.LiveMessage = s.Live.Message

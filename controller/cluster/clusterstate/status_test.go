@@ -25,6 +25,19 @@ func TestTheStatusWarnsWhileMaxReplicasIsTooLow(t *testing.T) {
 	}
 }
 
+func TestTheStatusSaysWhileTheBudgetLimitsFloors(t *testing.T) {
+	var p v1alpha1.ScalingPolicy
+	states := []controller.State{{Component: controller.Component{ID: id("web"), Mode: schemas.Auto}, Budget: "Floors are limited."}}
+	p.Status = clusterstate.Status(&p, states, noon)
+	if c := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionBudgetLimited); c == nil || c.Message != "web: Floors are limited." || p.Status.Components[0].Budget == "" {
+		t.Errorf("the status is %+v, want the condition and the message", p.Status)
+	}
+	states[0].Budget = ""
+	if s := clusterstate.Status(&p, states, noon); len(s.Conditions) != 2 || s.Components[0].Budget != "" {
+		t.Errorf("then the status is %+v, want neither", s)
+	}
+}
+
 func TestTheStatusHasTheLiveFloorOfAShadow(t *testing.T) {
 	live := schemas.LiveFloor{Replicas: 7, Message: "it rises"}
 	states := []controller.State{{Component: controller.Component{ID: id("web"), Mode: schemas.Shadow, Live: &live}, Asked: &live.Replicas}}

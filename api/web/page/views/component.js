@@ -44,6 +44,7 @@ export function Component({id}) {
       ${c.policyError && html`<p class="note bad">The settings cannot be used: ${c.policyError}</p>`}
       ${(c.notForecast ?? []).map(why => html`<p class="note" key=${why}>${why}.</p>`)}
       ${words.shortage(c, zone) && html`<p class="note warn">${words.shortage(c, zone)}</p>`}
+      ${words.overBudget(c) && html`<p class="note warn">${words.overBudget(c)} <button type="button" class="bare" onClick=${() => choose({edit: 'yes'})}>Change the budget</button></p>`}
       <${Floor} c=${c} />
       ${c.decision?.advice && html`<p class="note">${c.decision.advice}
         ${words.acceptable(c) && html` <button type="button" class="bare" onClick=${() => choose({edit: 'yes'})}>Set this target</button>`}</p>`}
@@ -106,6 +107,7 @@ function Facts({c}) {
     <${Fact} name="Your bounds"><span class="num">${p.minReplicas}–${p.maxReplicas}</span><//>
     ${c.nextFloor && html`<${Fact} name="Next announced floor">${words.nextFloor(c.nextFloor, zone)} <span class="sub">${c.nextFloor.name}</span><//>`}
     <${Fact} name="Protection" title=${settings.protection}>${words.protection(p.protection)}<//>
+    <${Fact} name="Budget" title=${settings.budget}>at most <span class="num">${words.budget(p)} %</span> more replica-hours<//>
     <${Fact} name="Scaled by">${format.autoscaler(c.autoscaler) || 'nothing'}${c.owned && html` <span class="sub">made by self-scaling</span>`}${c.target?.name && html` <span class="sub">${c.target.kind}/${c.target.name}</span>`}<//>
     <${Fact} name="A pod should use" title=${[settings.cpuUtilization, settings.memoryUtilization, settings.peakUtilization].join('\n')}>${format.percent(p.cpuUtilization)} of its CPU request${wanted(p) && html` <span class="sub">${wanted(p)}</span>`}<//>
     ${p.capacity && html`<${Fact} name="A pod serves" title=${settings.peakUtilization}>${p.capacity}<//>`}

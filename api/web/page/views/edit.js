@@ -15,6 +15,7 @@ const numbers = [
   {name: 'minReplicas', label: 'Lowest floor', usual: c => c.policy.minReplicas},
   {name: 'maxReplicas', label: 'Highest floor', usual: c => c.policy.maxReplicas},
   {name: 'cpuUtilization', label: 'Target CPU use of a pod, in %', usual: c => format.number(c.policy.cpuUtilization * 100)},
+  {name: 'budget', label: 'Most that floors may add to the cost, in %', usual: c => words.budget(c.policy)},
 ];
 
 // inWords says what the server refuses in the words of the form.
@@ -93,7 +94,8 @@ function Form({c, path, known, changed, close}) {
           ${Object.entries(words.protections).map(([value, text]) => html`<option key=${value} value=${value}>${text}</option>`)}
           ${form.protection && !words.protections[form.protection] && html`<option value=${form.protection}>${form.protection}</option>`}
         </select></label>
-      <div class="fields"><${Amount} n=${numbers[2]} c=${c} value=${form.cpuUtilization} change=${change} /></div>
+      <div class="fields"><${Amount} n=${numbers[2]} c=${c} value=${form.cpuUtilization} change=${change} />
+        <${Amount} n=${numbers[3]} c=${c} value=${form.budget} change=${change} /></div>
       ${advice && html`<div class="note"><p>${advice}${words.acceptable(c) && ' To accept that, choose “Self-scaling does” right below.'}</p>
         ${command?.startsWith('kubectl') && html`<details><summary>Or set it yourself</summary><code class="command" tabindex="0">${command}</code></details>`}</div>`}
       <label class="after">Who sets the target of the autoscaler

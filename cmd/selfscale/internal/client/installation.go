@@ -525,6 +525,9 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 		if d.Shortage != nil && x.Policy.Mode != schemas.Off {
 			say("", "Warning: %s.", (*schemas.Shortage)(d.Shortage))
 		}
+		if d.Budget != nil && d.Budget.Message != "" && x.Policy.Mode != schemas.Off {
+			say("", "Warning: %s", d.Budget.Message)
+		}
 		b.WriteString("\n")
 		if len(d.Moves) > 1 && x.Policy.Mode != schemas.Off {
 			var floors []string

@@ -13,7 +13,7 @@ import (
 
 // replayedSettings are those of a policy that a replay follows. All others, also future ones, are
 // named as left out.
-var replayedSettings = []string{"mode", "minReplicas", "maxReplicas", "cpuUtilization", "peakUtilization", "quantile", "protection", "tuning", "maxTarget", "leadTime", "announced"}
+var replayedSettings = []string{"mode", "minReplicas", "maxReplicas", "cpuUtilization", "peakUtilization", "quantile", "protection", "budget", "tuning", "maxTarget", "leadTime", "announced"}
 
 // caveats returns notes on what the replay of a policy leaves out, from the first judged day on.
 func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {

@@ -114,6 +114,9 @@ func (x *trial) run(t *testing.T, workloads []sim.Workload) {
 		}
 		synctest.Wait()
 	})
+	for _, w := range workloads {
+		x.judgeBudget(t, w.Component)
+	}
 }
 
 // install starts what selfscale serve runs, without its listeners, and returns what stops it.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -20,6 +21,7 @@ import (
 var (
 	mixtures = flag.Int("mixtures", 4, "number of seeded mixtures of pods, autoscalers and series")
 	only     = flag.String("seeds", "", "seeds of the mixtures to run instead, such as 7,16")
+	plain    = flag.Bool("plain", false, "run the mixtures without rollouts, long warm-ups and weekends")
 )
 
 func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
@@ -57,34 +59,79 @@ func mixture(seed int, recorded []sim.Workload) (sim.Workload, string) {
 	return w, fmt.Sprintf("%s x %g, from %d pods at %v, window %s, limit %g, start %s, %v", series, size, w.MinReplicas, w.Utilization, window, w.CPULimit/request, w.StartUp, pods)
 }
 
-// Each mixture runs alone for a week, and with self-scaling for the second one.
+// lively gives a mixture some of rollouts, a longer warm-up and quiet weekends. It returns the minutes of
+// the rollouts, and describes what it has added.
+func lively(seed int, w *sim.Workload) (period, string) {
+	r := rand.New(rand.NewPCG(uint64(seed), 26))
+	w.Pods.WarmUpFor = oneOf(r, 2*time.Minute, 2*time.Minute, 6*time.Minute, 12*time.Minute)
+	weekends, hours := oneOf(r, 1, 1, .6, .3), oneOf(r, 0, 24, 6, 1)
+	w.Demand[schemas.CPU] = replay.Trace{Start: demo.ReplayStart, Values: scaled(w.Demand[schemas.CPU].Values, weekends, weekend)}
+	text := fmt.Sprintf("; warm-up for %s, weekends x %g", w.Pods.WarmUpFor, weekends)
+	if hours == 0 {
+		return between(0, 0), text
+	}
+	return onceIn(60*hours, uint64(seed)), fmt.Sprintf("%s, a rollout each %d h", text, hours)
+}
+
 func TestClosedLoopWithMixtures(t *testing.T) {
-	recorded, err := demo.Workloads()
-	check(t, err)
-	var all []sim.Workload
-	var described []string
+	var seeds []int
 	for seed := range max(*mixtures, 1000) {
 		if *only == "" && seed < *mixtures || slices.Contains(strings.Split(*only, ","), fmt.Sprint(seed)) {
-			w, text := mixture(seed, recorded)
-			all, described = append(all, w), append(described, text)
+			seeds = append(seeds, seed)
 		}
 	}
-	x := trial{days: 14, installed: weekLong - 60}
+	tryMixtures(t, seeds, !*plain)
+}
+
+func TestClosedLoopWithMixturesThatHaveFailed(t *testing.T) {
+	if !*long {
+		t.Skip("the flag -long runs it")
+	}
+	tryMixtures(t, []int{33, 98, 116, 124, 135, 142, 145, 146, 169, 182, 192}, false)
+}
+
+// tryMixtures runs each mixture alone for a week, and with self-scaling for the second one.
+func tryMixtures(t *testing.T, seeds []int, withLife bool) {
+	if len(seeds) == 0 {
+		t.Skip("no mixture is selected")
+	}
+	recorded, err := demo.Workloads()
+	check(t, err)
+	all, described := make([]sim.Workload, len(seeds)), make([]string, len(seeds))
+	changes := map[schemas.ComponentID]change{}
+	for i, seed := range seeds {
+		all[i], described[i] = mixture(seed, recorded)
+		if withLife {
+			at, text := lively(seed, &all[i])
+			changes[all[i].Component] = rollouts(at)
+			described[i] += text
+		}
+	}
+	x := trial{days: 14, installed: weekLong - 60, change: func(c *sim.Cluster, minute int) {
+		for id, change := range changes {
+			check(t, change(c, id, minute))
+		}
+	}}
 	x.run(t, all)
-	harm, dearer, sum, sumAlone := math.MinInt, math.Inf(-1), 0, 0
+	harm, dearer, dearest, sum, sumAlone := math.MinInt, math.Inf(-1), math.Inf(-1), 0, 0
 	for i, w := range all {
 		report := x.report(t, w.Component)
-		said := above(report.Floors, report.Today)
+		said, atLeast := above(report.Floors, report.Today), ""
 		if w.Component.Service == schemas.TuningApply {
 			said = above(report.Advised, report.Today)
 		}
 		with, alone := x.bad(w.Component, 1)
 		cost, tell, verdict := x.cost(w.Component, 7, 14), t.Logf, "ok"
-		if with > alone+10 || cost > said+10 {
+		if report.Capped {
+			atLeast = "at least "
+		} else {
+			dearer = max(dearer, cost-said)
+		}
+		if with > alone+10 || cost > said+10 && !report.Capped {
 			tell, verdict = t.Errorf, "WORSE"
 		}
-		tell("%s %s: %d bad minutes, alone %d (reported %d, match %d %%); %+.1f %%, reported %+.1f %%; %s", verdict, w.Component, with, alone, report.Today.UnderProvisionedMinutes, 100*report.Match.Near/report.Match.Compared, cost, said, described[i])
-		harm, dearer, sum, sumAlone = max(harm, with-alone), max(dearer, cost-said), sum+with, sumAlone+alone
+		tell("%s %s: %d bad minutes, alone %d (reported %d, match %d %%); %+.1f %%, reported %s%+.1f %%; %s", verdict, w.Component, with, alone, report.Today.UnderProvisionedMinutes, 100*report.Match.Near/report.Match.Compared, cost, atLeast, said, described[i])
+		harm, dearest, sum, sumAlone = max(harm, with-alone), max(dearest, cost), sum+with, sumAlone+alone
 	}
-	t.Logf("FIGURE %d mixtures: %d bad minutes, alone %d; the worst has %+d, and the dearest is %+.1f points from its report", len(all), sum, sumAlone, harm, dearer)
+	t.Logf("FIGURE %d mixtures: %d bad minutes, alone %d; the worst has %+d; the dearest costs %+.1f %%, and without capped usage none is over %+.1f points from its report", len(all), sum, sumAlone, harm, dearest, dearer)
 }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -40,6 +41,7 @@ type quick struct {
 
 	read, stored time.Time // the ends of the samples in memory and in the store
 	histories    map[schemas.ComponentID]*schemas.History
+	recent       map[schemas.ComponentID][]*schemas.Sample // for the budget
 	decisions    []schemas.Decision
 	night        daily.Table
 	followers    []live.Follower
@@ -53,6 +55,7 @@ func newQuick(t *testing.T, cluster *demo.Cluster) *quick {
 	profile.Horizon = framework.Duration(time.Hour)
 	q := &quick{
 		t: t, cluster: cluster, store: artifact.New(membucket.New(nil), artifact.Options{}), read: demo.ReplayStart, stored: demo.ReplayStart,
+		recent:    map[schemas.ComponentID][]*schemas.Sample{},
 		histories: map[schemas.ComponentID]*schemas.History{}, followers: make([]live.Follower, len(cluster.Source().Components())), flat: map[schemas.ComponentID]bool{},
 	}
 	q.decider, err = autoscaler.New(profile, 0, nil, runtime.Options{Plugins: []framework.Plugin{cluster.Binder()}})
@@ -111,6 +114,7 @@ func (q *quick) decide(now time.Time) {
 		k := inference.NewCandidate(q.histories[id], now, q.cluster, previous)
 		k.Plateau = q.plateaus[id]
 		tuning.Prepare(k, q.night.Of(id).Choice)
+		q.recentPast(id).Charge(k, q.night.Of(id).Choice)
 		candidates = append(candidates, k)
 	}
 	q.decisions = nil
@@ -142,7 +146,29 @@ func (q *quick) remember(s *schemas.Sample) error {
 		h.Requests = s.Scaling.Setup.Requests
 	}
 	h.Pods = append(h.Pods, float64(*s.Replicas))
+	recent := q.recent[s.Component]
+	q.recent[s.Component] = append(recent[max(0, len(recent)-4):], s)
 	return nil
+}
+
+// recentPast returns the newest samples of a component as the store would.
+func (q *quick) recentPast(id schemas.ComponentID) *balance.Past {
+	p := &balance.Past{Start: q.recent[id][0].Start}
+	for _, s := range q.recent[id] {
+		minutes := func(r schemas.Resource) []float64 {
+			if s.Minutes[r] == nil {
+				return slices.Repeat([]float64{math.NaN()}, len(s.Scaling.Pods))
+			}
+			return s.Minutes[r]
+		}
+		p.CPU, p.Memory = append(p.CPU, minutes(schemas.CPU)...), append(p.Memory, minutes(schemas.Memory)...)
+		if s.Custom != nil {
+			p.Load = append(p.Load, minutes(schemas.Custom)...)
+		}
+		p.Pods, p.Ready, p.Floor = append(p.Pods, s.Scaling.Pods...), append(p.Ready, s.Scaling.Ready...), append(p.Floor, s.Scaling.Floor...)
+		p.Setups = append(p.Setups, slices.Repeat([]*schemas.Setup{&s.Scaling.Setup}, len(s.Scaling.Pods))...)
+	}
+	return p
 }
 
 func (q *quick) collect(now time.Time) {

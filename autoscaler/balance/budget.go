@@ -1,0 +1,151 @@
+package balance
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/internal/budget"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/store/samples"
+)
+
+// catchUp is the longest time that an account catches up on, after runs have failed. Floors have
+// expired long before.
+const catchUp = 3 * time.Hour
+
+// Charge sets the budget account of each candidate: that of its previous decision, with the minutes up to
+// an end. The candidates must be sorted. Choices has their nightly choices, as far as there are any.
+func Charge(ctx context.Context, s *samples.Snapshot, candidates []*framework.Candidate, choices map[schemas.ComponentID]*schemas.Choice, end time.Time) error {
+	ids, from := make([]schemas.ComponentID, len(candidates)), end
+	for i, k := range candidates {
+		ids[i] = k.Component
+		if first := firstUncounted(accountOf(k), end); first.Before(from) {
+			from = first
+		}
+	}
+	start := from.Add(-before).Truncate(s.Step())
+	scaled, err := s.Scaled(ctx, ids, start, end)
+	if err != nil {
+		return fmt.Errorf("read how components were scaled: %w", err)
+	}
+	minutes, err := s.Minutes(ctx, ids, start, end)
+	if err != nil {
+		return fmt.Errorf("read the usage by the minute: %w", err)
+	}
+	pasts := map[schemas.ComponentID]*Past{}
+	unknown := slices.Repeat([]float64{math.NaN()}, int(end.Sub(start)/time.Minute))
+	for _, x := range scaled {
+		pasts[x.Component] = &Past{Start: start, CPU: unknown, Memory: unknown, Scaled: x}
+	}
+	for _, m := range minutes {
+		if p := pasts[m.Component]; p != nil {
+			p.CPU, p.Memory, p.Load = m.CPU, m.Memory, m.Load
+		}
+	}
+	for _, k := range candidates {
+		cmp.Or(pasts[k.Component], &Past{Start: end}).Charge(k, choices[k.Component])
+	}
+	return nil
+}
+
+// accountOf returns the account of a candidate's previous decision, or a new one.
+func accountOf(k *framework.Candidate) schemas.BudgetAccount {
+	if k.Previous == nil || k.Previous.Budget == nil {
+		return schemas.BudgetAccount{}
+	}
+	return *k.Previous.Budget
+}
+
+// firstUncounted returns the time from which an account counts the minutes up to an end.
+func firstUncounted(a schemas.BudgetAccount, end time.Time) time.Time {
+	switch {
+	case a.Until.IsZero():
+		return end.Add(-schemas.DefaultStep)
+	case a.Until.After(end):
+		return end
+	case end.Sub(a.Until) > catchUp:
+		return end.Add(-catchUp)
+	}
+	return a.Until
+}
+
+// Charge is [Charge] for one candidate, with what is known of it. That should begin an hour before the
+// first minute that its account lacks. The choice may be nil.
+func (p *Past) Charge(k *framework.Candidate, c *schemas.Choice) {
+	a, end := accountOf(k), p.at(len(p.Pods))
+	first := firstUncounted(a, end)
+	if !first.Equal(a.Until) {
+		a.Surplus = 0 // it is that of another time
+	}
+	recent := p.since(first.Add(-before))
+	recent.learn(k, c)
+	costs := recent.costs(k.Previous, &a, c)
+
+	period := budget.Period{End: end}
+	for i := max(0, recent.minute(first)); i < len(costs.minutes); i++ {
+		m := costs.minutes[i]
+		if math.IsNaN(m.alone) {
+			continue
+		}
+		free := scheduled(k, recent.at(i))
+		period.Minutes++
+		period.Alone += m.alone
+		period.Added += budget.Added(m.pods, m.alone, free)
+		if a.MaxReplicas > 0 && m.floor >= a.MaxReplicas && m.floor > free && m.floor < k.Policy.MaxReplicas {
+			a.LimitedAt = recent.at(i)
+		}
+	}
+	if a.Minutes+period.Minutes == 0 {
+		return // the pods were never measured
+	}
+	if end.Before(a.Until) {
+		period.End = a.Until
+	}
+	budget.Count(&a, k.Policy.BudgetShare(), period)
+	a.Surplus, a.MaxReplicas = costs.surplus, budget.MaxReplicas(&a, costs.lasting)
+	for _, v := range []*float64{&a.Reserve, &a.Recent, &a.Usual, &a.Quietest, &a.Hottest.Cores} {
+		*v = math.Round(1000**v) / 1000 // each decision stores them
+	}
+	k.Budget = &a
+}
+
+// learn takes what the few minutes of a past cannot show from the history and the choice of a candidate.
+func (p *Past) learn(k *framework.Candidate, c *schemas.Choice) {
+	p.Policy = &k.Policy
+	if k.Previous != nil && k.Previous.Policy.Mode == schemas.Shadow {
+		p.Policy = &k.Previous.Policy // with the target that mode Auto would have set
+	}
+	if c != nil {
+		p.idleCPU = c.IdleCPU
+	}
+	if memory := k.Series[schemas.Memory]; memory != nil && k.Policy.Names(schemas.Memory) {
+		p.podMemory = replicas.FitMemory(cmp.Or(k.Series[schemas.CPU], &schemas.Series{}).Mean, memory.Mean, k.Pods)
+	}
+}
+
+// scheduled returns the floor that people have asked for in a minute. The budget does not pay for it.
+func scheduled(k *framework.Candidate, at time.Time) int32 {
+	floor := k.Policy.MinReplicas
+	if k.Previous == nil {
+		return floor
+	}
+	// A floor rises up to one decision and a lead time early, and falls up to one decision late.
+	p := &k.Previous.Policy
+	for i := range p.Announced {
+		o, ok := p.Announced[i].Next(at.Add(-schemas.DefaultStep))
+		if !ok || o.Start.After(at.Add(schemas.DefaultStep+replicas.Covered(p.LeadTime))) {
+			continue
+		}
+		if o.Times > 0 {
+			floor = max(floor, k.Previous.FloorAt(at))
+		}
+		floor = max(floor, min(o.MinReplicas, k.Previous.FloorAt(at)))
+	}
+	return floor
+}

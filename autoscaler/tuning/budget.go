@@ -1,0 +1,95 @@
+package tuning
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/self-scaling/self-scaling/autoscaler/internal/budget"
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// budget returns the share of the replica-hours of the autoscaler alone that floors may add.
+func (p *Past) budget() float64 { return cmp.Or(p.Budget, schemas.DefaultBudget) }
+
+// spending keeps the floors of a replay within a budget, as decisions do.
+type spending struct {
+	share   float64
+	lasting bool      // see [budget.MaxReplicas]
+	least   int32     // the user's own minReplicas
+	alone   []float64 // the pods of each minute under the autoscaler alone
+
+	account schemas.BudgetAccount
+	period  budget.Period
+	most    int32
+	// limited says for each day whether the budget has kept a floor down.
+	limited []bool
+}
+
+// spendingOf returns a new account for a replay with a setting.
+func (r *Review) spendingOf(s setting) (*spending, error) {
+	if r.alone == nil {
+		alone := make([]float64, 0, r.days*minutesADay)
+		if err := r.run(r.past.own(), func(m *replay.Minute) { alone = append(alone, m.Replicas) }); err != nil {
+			return nil, err
+		}
+		r.alone = alone
+	}
+	w := &r.past.Workload
+	return &spending{
+		share: cmp.Or(s.budget, r.past.budget()), lasting: w.MemoryBlocks(), least: w.MinReplicas, alone: r.alone,
+		most: schemas.MaxReplicas, limited: make([]bool, r.days),
+	}, nil
+}
+
+// limit returns what the budget allows of a floor in a minute.
+func (s *spending) limit(minute int, floor int32) int32 {
+	if floor > s.most {
+		s.limited[minute/minutesADay] = true
+	}
+	return min(floor, s.most)
+}
+
+// count adds a minute, in which people had scheduled a floor. The limit changes with each decision.
+func (s *spending) count(minute int, m *replay.Minute, scheduled int32) {
+	s.period.Minutes++
+	s.period.Alone += s.alone[minute]
+	s.period.Added += budget.Added(m.Replicas, s.alone[minute], scheduled)
+	if s.period.Minutes == int(schemas.DefaultStep/time.Minute) {
+		s.period.End = m.Start.Add(time.Minute)
+		budget.Count(&s.account, s.share, s.period)
+		s.period, s.most = budget.Period{}, max(s.least, budget.MaxReplicas(&s.account, s.lasting))
+		if s.account.Exhausted {
+			s.limited[minute/minutesADay] = true
+		}
+	}
+}
+
+// thrifty returns the floors that are also tried where the budget does not pay for the usual ones. At a
+// lower quantile or price, pods go only to the minutes that most likely need them.
+func (s *search) thrifty() []setting {
+	if !s.review.past.follows() {
+		return []setting{{quantile: .5}}
+	}
+	return []setting{{quantile: .5, live: s.price / 30}, {quantile: .5, live: s.price / 10}, {quantile: .5, live: s.price / 4}}
+}
+
+// larger returns a budget that would have had clearly fewer bad minutes than the chosen floor, or nil.
+func (s *search) larger(chosen *schemas.Outcome) (*schemas.LargerBudget, error) {
+	r, unlimited := s.review, *s
+	unlimited.budget = schemas.MaxBudget
+	best, _, err := unlimited.floor()
+	if err != nil || best.Short >= chosen.Short-few || best.Hours <= chosen.Hours || s.alone.Hours == 0 {
+		return nil, err
+	}
+	// Floors that spend unevenly need a larger budget than they cost.
+	x, from := settingOf(&best), r.past.budget()
+	for share := max(1.25*from, (best.Hours/s.alone.Hours-1)/budget.Earned); ; share *= 1.25 {
+		x.budget = min(math.Ceil(10*share)/10, schemas.MaxBudget)
+		o, err := r.outcome(x, s.end)
+		if err != nil || o.Short <= best.Short+few || x.budget == schemas.MaxBudget {
+			return &schemas.LargerBudget{From: from, To: x.budget, Floor: o}, err
+		}
+	}
+}
