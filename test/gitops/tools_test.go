@@ -60,9 +60,12 @@ func TestToolsAndRecipes(t *testing.T) {
 			}
 			return err
 		},
-		"kubectl": func(m orders.Manifest) error { return do(text(m), "kubectl", "apply", "--filename=-") },
-		"helm":    func(m orders.Manifest) error { return helm("helm", m.Namespace, m.Name, text(m)) },
-		"helm4":   func(m orders.Manifest) error { return helm("helm4", m.Namespace, m.Name, text(m)) },
+		// Under its own name, kubectl sends only what a person has written.
+		"kubectl": func(m orders.Manifest) error {
+			return do(text(m), "kubectl", "apply", "--field-manager=argocd-controller", "--filename=-")
+		},
+		"helm":  func(m orders.Manifest) error { return helm("helm", m.Namespace, m.Name, text(m)) },
+		"helm4": func(m orders.Manifest) error { return helm("helm4", m.Namespace, m.Name, text(m)) },
 	} {
 		for _, way := range ways {
 			for _, recipe := range []string{"plain", "left-out", "ignored"} {

@@ -5,9 +5,9 @@ An absent value is -1. It is one mutation, so that an error changes nothing at a
 {{- $mark := "self-scaling.github.io/" }}
 {{- $path := "/metadata/annotations/self-scaling.github.io~1" }}
 {{- $fields := dict
-  "floor" (dict "mark" "floor" "own" "user-min-replicas" "name" "variables.least" "above" list "path" "'/spec/' + variables.least")
-  "target" (dict "mark" "target" "own" "user-target" "name" "(variables.first ? 'targetCPUUtilizationPercentage' : 'metrics')" "above" list "path" "variables.first ? '/spec/targetCPUUtilizationPercentage' : '/spec/metrics/' + string(variables.cpu[1][0]) + '/resource/target/averageUtilization'")
-  "window" (dict "mark" "stabilization-window" "own" "user-stabilization-window" "name" "'stabilizationWindowSeconds'" "above" (list "behavior" "scaleDown") "path" "'/spec/behavior/scaleDown/stabilizationWindowSeconds'") }}
+  "floor" (dict "words" "minimum of replicas" "applied" `"minReplica(s|Count)":` "mark" "floor" "own" "user-min-replicas" "name" "variables.least" "above" list "path" "'/spec/' + variables.least")
+  "target" (dict "words" "CPU target" "applied" `"(averageUtilization|targetCPUUtilizationPercentage)":` "mark" "target" "own" "user-target" "name" "(variables.first ? 'targetCPUUtilizationPercentage' : 'metrics')" "above" list "path" "variables.first ? '/spec/targetCPUUtilizationPercentage' : '/spec/metrics/' + string(variables.cpu[1][0]) + '/resource/target/averageUtilization'")
+  "window" (dict "words" "scale-down window" "applied" `"scaleDown":[{]("policies":[^]]*],)?("selectPolicy":"[A-Za-z]+",)?"stabilizationWindowSeconds":` "mark" "stabilization-window" "own" "user-stabilization-window" "name" "'stabilizationWindowSeconds'" "above" (list "behavior" "scaleDown") "path" "'/spec/behavior/scaleDown/stabilizationWindowSeconds'") }}
 apiVersion: admissionregistration.k8s.io/{{ $version }}
 kind: MutatingAdmissionPolicy
 metadata:
@@ -40,6 +40,13 @@ spec:
         object.spec.scaleTargetRef.?kind.orValue('Deployment') == oldObject.spec.scaleTargetRef.?kind.orValue('Deployment') &&
         variables.managers.exists(m, has(m.time)) &&
         variables.managers.all(m, !has(m.time) || timestamp(m.time) < timestamp(variables.before['{{ $mark }}expires']))
+    - name: manager
+      expression: request.options.?fieldManager.orValue('')
+    # The manifest of a client-side apply. One with our annotations is a copy of the live object.
+    - name: applied
+      expression: >-
+        [variables.marks[?'kubectl.kubernetes.io/last-applied-configuration'].orValue('')].map(text,
+        variables.manager == 'kubectl-client-side-apply' && !text.contains('{{ $mark }}floor') ? string(text) : '')[0]
     - name: first
       expression: request.kind.version == 'v1'
     - name: least
@@ -72,7 +79,8 @@ spec:
         {{- end }}
         ['{{ $mark }}{{ $f.mark }}', '{{ $mark }}{{ $f.own }}'].all(k, !(k in variables.marks) || variables.marks[k] == variables.before[k])
     - name: {{ $name }}Sent
-      expression: {{ $v }}[1] != {{ $v }}[0]
+      expression: >-
+        {{ $v }}[1] != {{ $v }}[0] || variables.applied.matches('{{ $f.applied }}' + string({{ $v }}[1]) + '[,}]')
     - name: {{ $name }}Value
       expression: >-
         {{- if eq $name "floor" }}
@@ -91,15 +99,20 @@ spec:
     - name: {{ $name }}By
       expression: >-
         {{ $v }}Claims.map(i, variables.managers[i]).filter(m, m.operation == 'Apply' && !m.manager.contains(' ')).map(m, string(m.manager))
+    - name: {{ $name }}Echoed
+      expression: >-
+        variables.holds && {{ $v }}Kept && !{{ $v }}Sent && (size({{ $v }}By) > 0 || !('{{ $mark }}floor' in variables.marks) || variables.manager == 'helm')
     {{- end }}
+  # A mutating policy cannot warn. So it ends by leaving a note for the validating policy in managedFields,
+  # where no tool takes it for a difference. The note of an earlier request goes.
   mutations:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
-          request.options.?fieldManager.orValue('') == 'self-scaling' ?
+          variables.manager == 'self-scaling' ?
           variables.managers.transformList(i, m, m.manager == 'self-scaling' && 'f:spec' in m.fieldsV1,
           JSONPatch{op: 'remove', path: '/metadata/managedFields/' + string(i) + '/fieldsV1/f:spec'}) :
-          !variables.holds ? [] :
+          (!variables.holds ? [] :
           (has(object.metadata.annotations) ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}]) +
           ['component', 'workload', 'installation', 'expires', 'decided', 'live-floor', 'contested', 'user-min-replicas-by', 'resets', 'target-resets', 'stabilization-window-resets'
           {{- range $fields }}, '{{ .mark }}', '{{ .own }}'{{ end }}].map(k, '{{ $mark }}' + k in variables.before && !('{{ $mark }}' + k in variables.marks),
@@ -119,7 +132,15 @@ spec:
           {{- end }}
           {{ $v }}Claims.map(i, string({{ $v }}Value) != {{ $v }}Own, '/metadata/managedFields/' + string(i) + '/fieldsV1/f:spec{{ range $f.above }}/f:{{ . }}{{ end }}/f:').map(claim,
           JSONPatch{op: 'move', from: claim + {{ $f.name }}, path: claim + 'lent-' + {{ ternary "'metrics'" $f.name (eq $name "target") }}}))
-          {{- end }}
+          {{- end }}) +
+          variables.managers.transformList(i, m, m.manager == 'self-scaling-warning', JSONPatch{op: 'remove', path: '/metadata/managedFields/' + string(i)}) +
+          (!({{ range $name, $f := $fields }}variables.{{ $name }}Echoed || {{ end }}false) ? [] :
+          [JSONPatch{op: 'add', path: '/metadata/managedFields/-', value: {'manager': dyn('self-scaling-warning'), 'operation': dyn('Update'),
+          'apiVersion': dyn(object.apiVersion), 'fieldsType': dyn('FieldsV1'), 'fieldsV1': dyn({})}}]
+          {{- range $name, $f := $fields }}
+          + (!variables.{{ $name }}Echoed ? [] : [JSONPatch{op: 'add', value: {}, path: '/metadata/managedFields/' +
+          string(size(variables.managers.filter(m, m.manager != 'self-scaling-warning'))) + '/fieldsV1/f:echoed-{{ $name }}'}])
+          {{- end }})
 ---
 apiVersion: admissionregistration.k8s.io/{{ $version }}
 kind: MutatingAdmissionPolicyBinding
@@ -127,4 +148,36 @@ metadata:
   {{- include "self-scaling.floors.metadata" . | nindent 2 }}
 spec:
   policyName: {{ include "self-scaling.grant" (list . "floors") }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  {{- include "self-scaling.floors.metadata" . | nindent 2 }}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector: {{ include "self-scaling.floors.namespaces" . }}
+    resourceRules:
+      {{- include "self-scaling.floors.rules" . | nindent 6 }}
+  matchConditions:
+    {{- include "self-scaling.floors.conditions" . | nindent 4 }}
+  validations:
+    {{- range $name, $f := $fields }}
+    - expression: >-
+        !dyn(object).metadata.?managedFields.orValue([]).exists(m, m.manager == 'self-scaling-warning' && 'f:echoed-{{ $name }}' in m.fieldsV1)
+      messageExpression: >-
+        'the {{ $f.words }} is ' + object.metadata.annotations['{{ $mark }}{{ $f.mark }}'] +
+        ' only because self-scaling has set it, and your earlier value will be restored; if you mean to keep it, set the annotation {{ $mark }}{{ $f.own }}=' +
+        object.metadata.annotations['{{ $mark }}{{ $f.mark }}']
+    {{- end }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  {{- include "self-scaling.floors.metadata" . | nindent 2 }}
+spec:
+  policyName: {{ include "self-scaling.grant" (list . "floors") }}
+  validationActions: [Warn]
 {{- end }}

@@ -21,22 +21,28 @@ import (
 // has the values that the user has sent. It never raises a field above what it was or what was sent,
 // whatever the annotations say. After the record has expired, it changes nothing.
 func Keep(old, o *unstructured.Unstructured, manager string, now time.Time) {
+	keep(old, o, manager, now)
+}
+
+// keep is [Keep]. It returns the warnings for the sender.
+func keep(old, o *unstructured.Unstructured, manager string, now time.Time) (warnings []string) {
 	before, marks := old.GetAnnotations(), map[string]string{}
 	maps.Copy(marks, o.GetAnnotations())
 	if before[cluster.AnnotationOwned] != "" || loan.CopiedByKEDA(old) {
-		return
+		return nil
 	}
 	if manager == cluster.FieldManager {
 		loan.Disclaim(o)
-		return
+		return nil
 	}
 	expires, _ := time.Parse(time.RFC3339, before[cluster.AnnotationExpires])
 	if before[cluster.AnnotationFloor] == "" || !now.Before(expires) || cluster.IsPaused(o) {
-		return
+		return nil
 	}
 	if loan.ScaleTarget(o) != loan.ScaleTarget(old) { // the floor is that of another workload
-		return
+		return nil
 	}
+	_, hasRecord := marks[cluster.AnnotationFloor]
 	for _, name := range loan.Marks { // a replacement has none of them
 		if _, sent := marks[name]; !sent && before[name] != "" {
 			marks[name] = before[name]
@@ -59,11 +65,15 @@ func Keep(old, o *unstructured.Unstructured, manager string, now time.Time) {
 		if f == loan.Floor {
 			value = min(was, loan.Most(o))
 		}
-		if sent != was {
-			if own = sent; f != loan.Window {
+		switch {
+		case sent != was, inAppliedManifest(o, manager, f, sent):
+			own = sent
+			if f != loan.Window {
 				value = max(value, sent)
 			}
 			f.Spell(marks, value, own, f.Appliers(o))
+		case len(f.Appliers(o)) > 0, !hasRecord, manager == helm:
+			warnings = append(warnings, echoWarning(f, sent))
 		}
 		marks[f.Mark()] = value.String()
 		var field any = int64(value)
@@ -76,4 +86,5 @@ func Keep(old, o *unstructured.Unstructured, manager string, now time.Time) {
 		}
 	}
 	o.SetAnnotations(marks)
+	return warnings
 }

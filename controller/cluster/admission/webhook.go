@@ -82,7 +82,8 @@ func handler() http.Handler {
 			http.Error(w, "the body must be an AdmissionReview of at most 1 MiB", http.StatusBadRequest)
 			return
 		}
-		answer := &admissionv1.AdmissionResponse{UID: review.Request.UID, Allowed: true, Patch: patch(review.Request)}
+		answer := &admissionv1.AdmissionResponse{UID: review.Request.UID, Allowed: true}
+		answer.Patch, answer.Warnings = patch(review.Request)
 		if answer.Patch != nil {
 			answer.PatchType = ptr.To(admissionv1.PatchTypeJSONPatch)
 		}
@@ -91,15 +92,15 @@ func handler() http.Handler {
 	})
 }
 
-// patch returns the JSON patch for a request, or nil.
-func patch(q *admissionv1.AdmissionRequest) []byte {
+// patch returns the JSON patch for a request, or nil, and the warnings.
+func patch(q *admissionv1.AdmissionRequest) ([]byte, []string) {
 	var old, sent unstructured.Unstructured
 	var options metav1.UpdateOptions
 	if cmp.Or(old.UnmarshalJSON(q.OldObject.Raw), sent.UnmarshalJSON(q.Object.Raw), json.Unmarshal(q.Options.Raw, &options)) != nil {
-		return nil
+		return nil, nil
 	}
 	kept := sent.DeepCopy()
-	Keep(&old, kept, options.FieldManager, time.Now())
+	warnings := keep(&old, kept, options.FieldManager, time.Now())
 	var operations []map[string]any
 	for _, part := range []string{"metadata", "spec"} {
 		if !reflect.DeepEqual(kept.Object[part], sent.Object[part]) {
@@ -107,8 +108,8 @@ func patch(q *admissionv1.AdmissionRequest) []byte {
 		}
 	}
 	if operations == nil {
-		return nil
+		return nil, warnings
 	}
 	data, _ := json.Marshal(operations) // it was JSON before
-	return data
+	return data, warnings
 }

@@ -16,6 +16,10 @@ import (
 // Manager is the field manager of self-scaling.
 const Manager = "self-scaling"
 
+// warningManager names an entry in which the chart's mutating policy notes what its validating policy warns
+// of. It claims no real field, and goes with the next write.
+const warningManager = "self-scaling-warning"
+
 // entry is an entry of managedFields.
 type entry map[string]any
 
@@ -177,7 +181,7 @@ type Claim struct {
 func Managers(o *unstructured.Unstructured, wanted [len(Fields)]Claim, marks map[string]string) []any {
 	var out []any
 	for _, e := range entries(o) {
-		if e.name() == Manager {
+		if e.name() == Manager || e.name() == warningManager {
 			continue
 		}
 		e = runtime.DeepCopyJSON(e)
