@@ -200,6 +200,8 @@ type Decision struct {
 	Plateau *Level `json:"plateau,omitempty"`
 	// Shortage warns that the forecast of the next day needs more pods than maxReplicas.
 	Shortage *Shortage `json:"shortage,omitempty"`
+	// Incidents are the periods that the run has ignored because they were far above all other days.
+	Incidents IgnoredPeriods `json:"incidents,omitempty"`
 	// Budget is the state of the budget. It is nil if the pods of the component were never measured.
 	Budget *BudgetAccount `json:"budget,omitempty"`
 	// Clamps holds the limits applied, in order: to the largest demand or, where

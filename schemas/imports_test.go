@@ -62,7 +62,7 @@ var ours = map[string][]string{
 
 	"autoscaler":                   {"schemas", "autoscaler/...", "forecast/pretrained", "store/models"},
 	"autoscaler/framework":         {"schemas"},
-	"autoscaler/framework/runtime": {"schemas", "autoscaler/framework", "autoscaler/replicas"},
+	"autoscaler/framework/runtime": {"schemas", "autoscaler/framework", "autoscaler/internal/incident", "autoscaler/replicas"},
 	"autoscaler/plugins":           {"schemas", "autoscaler/framework/...", "autoscaler/replicas", "autoscaler/plugins/...", "forecast/..."},
 	"autoscaler/replicas":          {"schemas"}, // arithmetic only
 	"autoscaler/sim":               {"schemas", "autoscaler/framework", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa"},

@@ -97,6 +97,8 @@ type Policy struct {
 	MaxStep int32 `json:"maxStep"`
 	// Announced are the floors that people announce.
 	Announced Announcements `json:"announced,omitempty"`
+	// Ignored are the periods whose usage must not be learned from.
+	Ignored IgnoredPeriods `json:"ignored,omitempty"`
 	// CreateHPA says whether self-scaling creates a HorizontalPodAutoscaler for a
 	// workload that has no autoscaler.
 	CreateHPA bool `json:"createHPA,omitempty"`
@@ -248,7 +250,7 @@ func (p *Policy) Validate() error {
 	if p.MaxStep < 0 {
 		return Errorf(CodeInvalidConfig, "maxStep must not be negative, but is %d", p.MaxStep)
 	}
-	return cmp.Or(p.validateLoad(), p.Announced.Validate())
+	return cmp.Or(p.validateLoad(), p.Announced.Validate(), p.Ignored.Validate())
 }
 
 // Requests is what one pod of a component requests. A resource that is not

@@ -27,27 +27,28 @@ import (
 //
 // +kubebuilder:object:generate=true
 type Settings struct {
-	Mode              *Mode         `json:"mode,omitempty" enum:"Off,Shadow,Auto" doc:"What self-scaling does for the component. Off: it neither forecasts nor decides. Shadow: it forecasts and decides, but writes nothing. Auto: it also writes the floor."`
-	MinReplicas       *int32        `json:"minReplicas,omitempty" flag:"min" minimum:"1" maximum:"100000" doc:"The lower bound of the floor. The default is minReplicas of the user's own autoscaler, or 1."`
-	MaxReplicas       *int32        `json:"maxReplicas,omitempty" flag:"max" minimum:"1" maximum:"100000" doc:"The upper bound of the floor. The default is maxReplicas of the user's own autoscaler, or 10."`
-	CPUUtilization    *int32        `json:"cpuUtilization,omitempty" flag:"cpu-percent" unit:"percent" minimum:"2" maximum:"1000" doc:"The target CPU usage of a pod, in percent of its request. The default is the target of the user's own autoscaler, or 70."`
-	MemoryUtilization *int32        `json:"memoryUtilization,omitempty" flag:"memory-percent" unit:"percent" minimum:"2" maximum:"1000" doc:"The target memory usage of a pod, in percent of its request. The default is the target of the user's own autoscaler. Without either, memory plays no part."`
-	PeakUtilization   *int32        `json:"peakUtilization,omitempty" flag:"peak-percent" unit:"percent" minimum:"2" maximum:"1000" doc:"The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors keep peaks below it, and a minute above it is a bad minute. The default is 100 for a CPU target from 70 to 90, and otherwise about the target divided by 0.7. It ends at the CPU limit."`
-	Quantile          *int32        `json:"quantile,omitempty" flag:"quantile" unit:"percent" minimum:"2" maximum:"99" doc:"The quantile of the forecast that the floor is computed from, in percent. By default, it is chosen each night by a replay of the last week, and is 80 until then."`
-	Protection        *string       `json:"protection,omitempty" minLength:"1" maxLength:"8" pattern:"^(economy|balanced|strict|[1-9][0-9]{0,3})$" doc:"The price of a bad minute, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."`
-	Budget            *int32        `json:"budget,omitempty" unit:"percent" minimum:"2" maximum:"10000" doc:"The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. It holds over any seven days, and one day may use twice its share. One extra pod on average is always allowed, and announced floors do not count. The default is 50: a workload that averages 10 pods under its HPA alone averages at most 15 with floors."`
-	Tuning            *string       `json:"tuning,omitempty" enum:"advise,apply" doc:"Who sets the target CPU utilization of the user's own HorizontalPodAutoscaler. advise: the user does, and self-scaling says which one would be better. apply: self-scaling sets it together with the floor, and gives the user's own back with it. The default is advise."`
-	MaxTarget         *int32        `json:"maxTarget,omitempty" unit:"percent" minimum:"2" maximum:"100" doc:"The highest target CPU utilization that self-scaling advises or sets, in percent. The default is 80. A target above 80, or above 8/7 of the user's own, also needs peakUtilization."`
-	LeadTime          *Duration     `json:"leadTime,omitempty" flag:"lead-time" doc:"The time that a pod needs from its creation to Ready, such as 90s. By default, it is measured on the component's own pods."`
-	Hold              *Duration     `json:"hold,omitempty" flag:"hold" doc:"The time for which a floor is not lowered, such as 10m."`
-	MaxStep           *int32        `json:"maxStep,omitempty" flag:"max-step" minimum:"0" maximum:"100000" doc:"The largest rise of the floor in one decision, in replicas; 0 means no limit except the bounds."`
-	Announced         Announcements `json:"announced,omitzero" doc:"Floors that people announce for a time in which they expect more load than usual. The highest counts. A floor never exceeds maxReplicas."`
-	CreateHPA         *bool         `json:"createHPA,omitempty" doc:"Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that autoscaler when the mode is no longer Auto. The default is false."`
-	Profile           *string       `json:"profile,omitempty" minLength:"1" maxLength:"63" pattern:"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$" doc:"The name of the set of plugins that decides."`
-	Load              *string       `json:"load,omitempty" unit:"query" minLength:"1" maxLength:"1024" doc:"The Prometheus query for the work that arrives, in items a second. Floors then follow it, and the autoscaler goes on scaling on its queue. It needs loadPerPod, and may read only the metrics that the administrator allows."`
-	LoadPerPod        *string       `json:"loadPerPod,omitempty" unit:"load" minLength:"1" maxLength:"24" pattern:"^([1-9][0-9]{0,13}([.][0-9]{1,9})?|0[.]0{0,2}[1-9][0-9]{0,9})$" doc:"The load that one pod serves, such as 2.5. It is a string, in the unit of load or else of the autoscaler's own metric. For that metric, the default is its target divided by 0.7."`
-	MaxWait           *Duration     `json:"maxWait,omitempty" doc:"The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."`
-	MetricKind        *string       `json:"metricKind,omitempty" enum:"load,queue" doc:"The meaning of the autoscaler's metrics other than CPU and memory. load: work that arrives, whatever the number of pods. queue: work that waits. By default, it follows from the type of the trigger, the form of its query, or the name of the metric."`
+	Mode              *Mode          `json:"mode,omitempty" enum:"Off,Shadow,Auto" doc:"What self-scaling does for the component. Off: it neither forecasts nor decides. Shadow: it forecasts and decides, but writes nothing. Auto: it also writes the floor."`
+	MinReplicas       *int32         `json:"minReplicas,omitempty" flag:"min" minimum:"1" maximum:"100000" doc:"The lower bound of the floor. The default is minReplicas of the user's own autoscaler, or 1."`
+	MaxReplicas       *int32         `json:"maxReplicas,omitempty" flag:"max" minimum:"1" maximum:"100000" doc:"The upper bound of the floor. The default is maxReplicas of the user's own autoscaler, or 10."`
+	CPUUtilization    *int32         `json:"cpuUtilization,omitempty" flag:"cpu-percent" unit:"percent" minimum:"2" maximum:"1000" doc:"The target CPU usage of a pod, in percent of its request. The default is the target of the user's own autoscaler, or 70."`
+	MemoryUtilization *int32         `json:"memoryUtilization,omitempty" flag:"memory-percent" unit:"percent" minimum:"2" maximum:"1000" doc:"The target memory usage of a pod, in percent of its request. The default is the target of the user's own autoscaler. Without either, memory plays no part."`
+	PeakUtilization   *int32         `json:"peakUtilization,omitempty" flag:"peak-percent" unit:"percent" minimum:"2" maximum:"1000" doc:"The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors keep peaks below it, and a minute above it is a bad minute. The default is 100 for a CPU target from 70 to 90, and otherwise about the target divided by 0.7. It ends at the CPU limit."`
+	Quantile          *int32         `json:"quantile,omitempty" flag:"quantile" unit:"percent" minimum:"2" maximum:"99" doc:"The quantile of the forecast that the floor is computed from, in percent. By default, it is chosen each night by a replay of the last week, and is 80 until then."`
+	Protection        *string        `json:"protection,omitempty" minLength:"1" maxLength:"8" pattern:"^(economy|balanced|strict|[1-9][0-9]{0,3})$" doc:"The price of a bad minute, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."`
+	Budget            *int32         `json:"budget,omitempty" unit:"percent" minimum:"2" maximum:"10000" doc:"The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. It holds over any seven days, and one day may use twice its share. One extra pod on average is always allowed, and announced floors do not count. The default is 50: a workload that averages 10 pods under its HPA alone averages at most 15 with floors."`
+	Tuning            *string        `json:"tuning,omitempty" enum:"advise,apply" doc:"Who sets the target CPU utilization of the user's own HorizontalPodAutoscaler. advise: the user does, and self-scaling says which one would be better. apply: self-scaling sets it together with the floor, and gives the user's own back with it. The default is advise."`
+	MaxTarget         *int32         `json:"maxTarget,omitempty" unit:"percent" minimum:"2" maximum:"100" doc:"The highest target CPU utilization that self-scaling advises or sets, in percent. The default is 80. A target above 80, or above 8/7 of the user's own, also needs peakUtilization."`
+	LeadTime          *Duration      `json:"leadTime,omitempty" flag:"lead-time" doc:"The time that a pod needs from its creation to Ready, such as 90s. By default, it is measured on the component's own pods."`
+	Hold              *Duration      `json:"hold,omitempty" flag:"hold" doc:"The time for which a floor is not lowered, such as 10m."`
+	MaxStep           *int32         `json:"maxStep,omitempty" flag:"max-step" minimum:"0" maximum:"100000" doc:"The largest rise of the floor in one decision, in replicas; 0 means no limit except the bounds."`
+	Announced         Announcements  `json:"announced,omitzero" doc:"Floors that people announce for a time in which they expect more load than usual. The highest counts. A floor never exceeds maxReplicas."`
+	Ignored           IgnoredPeriods `json:"ignored,omitzero" doc:"Periods whose usage must not be learned from, such as an incident or a load test. Forecasts, training, the nightly tuning, live floors and guards treat them as not measured."`
+	CreateHPA         *bool          `json:"createHPA,omitempty" doc:"Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that autoscaler when the mode is no longer Auto. The default is false."`
+	Profile           *string        `json:"profile,omitempty" minLength:"1" maxLength:"63" pattern:"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$" doc:"The name of the set of plugins that decides."`
+	Load              *string        `json:"load,omitempty" unit:"query" minLength:"1" maxLength:"1024" doc:"The Prometheus query for the work that arrives, in items a second. Floors then follow it, and the autoscaler goes on scaling on its queue. It needs loadPerPod, and may read only the metrics that the administrator allows."`
+	LoadPerPod        *string        `json:"loadPerPod,omitempty" unit:"load" minLength:"1" maxLength:"24" pattern:"^([1-9][0-9]{0,13}([.][0-9]{1,9})?|0[.]0{0,2}[1-9][0-9]{0,9})$" doc:"The load that one pod serves, such as 2.5. It is a string, in the unit of load or else of the autoscaler's own metric. For that metric, the default is its target divided by 0.7."`
+	MaxWait           *Duration      `json:"maxWait,omitempty" doc:"The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."`
+	MetricKind        *string        `json:"metricKind,omitempty" enum:"load,queue" doc:"The meaning of the autoscaler's metrics other than CPU and memory. load: work that arrives, whatever the number of pods. queue: work that waits. By default, it follows from the type of the trigger, the form of its query, or the name of the metric."`
 }
 
 // maxDuration is the longest duration that a setting can have.
@@ -57,7 +58,7 @@ const maxDuration = 24 * time.Hour
 type Setting struct {
 	Name string            // in JSON
 	Doc  string            // whole sentences
-	Type reflect.Type      // *int32, *Duration, *bool, *Mode, *string or Announcements
+	Type reflect.Type      // *int32, *Duration, *bool, *Mode, *string, Announcements or IgnoredPeriods
 	Tag  reflect.StructTag // unit, minimum, maximum, minLength, maxLength, pattern, enum and flag
 }
 
@@ -87,6 +88,8 @@ func (s *Setting) rule() string {
 		return "must be true or false"
 	case reflect.TypeFor[Announcements]():
 		return "must be a list of floors with a name, a time and minReplicas or times"
+	case reflect.TypeFor[IgnoredPeriods]():
+		return "must be a list of periods with a name, from and to"
 	}
 	if values := s.Tag.Get("enum"); values != "" {
 		return "must be " + strings.ReplaceAll(values, ",", " or ")
@@ -133,7 +136,7 @@ func (s *Settings) Check(refuse func(name, message string)) {
 				n := int32(utf8.RuneCountInString(*value))
 				ok, said = setting.number("minLength") <= n && n <= setting.number("maxLength"), strconv.Quote(*value)
 			}
-		case Announcements:
+		case interface{ Validate() error }: // the lists
 			if err := value.Validate(); err != nil {
 				refuse(setting.Name, err.Error())
 			}

@@ -136,7 +136,8 @@ type Policy struct {
 	MetricKind string           `json:"metricKind,omitempty" doc:"What the metrics of the autoscaler measure, if it is stated: load or queue"`
 	Queue      string           `json:"queue,omitempty" doc:"The metric of the autoscaler that measures a queue"`
 
-	Announced schemas.Announcements `json:"announced,omitempty" doc:"The announced floors"`
+	Announced schemas.Announcements  `json:"announced,omitempty" doc:"The announced floors"`
+	Ignored   schemas.IgnoredPeriods `json:"ignored,omitempty" doc:"The periods whose usage is not learned from"`
 
 	CreateHPA bool `json:"createHPA,omitempty" doc:"Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler"`
 }
@@ -152,7 +153,7 @@ func NewPolicy(p *schemas.Policy) Policy {
 		CPUUtilizationFrom: p.CPUUtilizationFrom, MemoryUtilizationFrom: p.MemoryUtilizationFrom, PeakUtilizationFrom: p.PeakUtilizationFrom,
 		Quantile: percent(p.Quantile), QuantileFrom: p.QuantileFrom, Protection: p.Protection, Budget: percent(p.Budget), Tuning: p.Tuning, MaxTarget: percent(p.MaxTarget), TunedTarget: percent(p.TunedTarget), TunedWindow: p.TunedWindow,
 		CPULimit: percent(p.CPULimit), Capacity: p.Capacity(schemas.CPU).String(),
-		LeadTime: p.LeadTime.String(), Hold: p.Hold.String(), MaxStep: p.MaxStep, Announced: p.Announced, CreateHPA: p.CreateHPA,
+		LeadTime: p.LeadTime.String(), Hold: p.Hold.String(), MaxStep: p.MaxStep, Announced: p.Announced, Ignored: p.Ignored, CreateHPA: p.CreateHPA,
 		Load: p.Load, LoadPerPod: p.LoadPerPod, MaxWait: p.MaxWait, MetricKind: p.MetricKind, Queue: p.Queue,
 	}
 }

@@ -10,37 +10,38 @@ import (
 // Decision is one component's floor, with all values that are needed to compute it again:
 // see [Decision.Record].
 type Decision struct {
-	Component        ComponentID       `json:"component"`
-	Time             time.Time         `json:"time" doc:"The time of the decision"`
-	Run              string            `json:"run,omitempty" doc:"The run that made the decision"`
-	Policy           *Policy           `json:"policy,omitempty" doc:"The policy at that time"`
-	Profile          string            `json:"profile,omitempty" doc:"The set of plugins that made the decision"`
-	Replay           string            `json:"replay,omitempty" doc:"What a replay of the last days shows, if the quantile was chosen by one"`
-	Advice           string            `json:"advice,omitempty" doc:"Another target of the autoscaler that would be better, as that replay shows"`
-	AdviceCommand    string            `json:"adviceCommand,omitempty" doc:"The shell command that sets that target; absent if there is no advice, or if the target is not that of a HorizontalPodAutoscaler in a namespace"`
-	Formula          string            `json:"formula,omitempty" doc:"The formula from usage to replicas; absent means quantile"`
-	Model            string            `json:"model,omitempty" doc:"SHA-256 of the model; absent if the forecasts came without one"`
-	Histories        map[string]Grade  `json:"histories,omitempty" doc:"For each resource, what its history allows"`
-	Forecasters      map[string]string `json:"forecasters,omitempty" doc:"The forecaster of the first hours, for each resource"`
-	Mixtures         []Mixture         `json:"mixtures,omitempty" doc:"The weights of forecasters, if several take part in a forecast"`
-	From             time.Time         `json:"from" doc:"The start of the window whose highest demand the floor must serve"`
-	To               time.Time         `json:"to" doc:"The end of that window"`
-	Demands          []Demand          `json:"demands,omitempty" doc:"The number of replicas that each resource needs"`
-	Clamps           []Clamp           `json:"clamps,omitempty" doc:"The limits that were applied, in order"`
-	PreviousReplicas *int32            `json:"previousReplicas,omitempty" doc:"The floor before this decision; absent in the first decision"`
-	PreviousSince    *time.Time        `json:"previousSince,omitempty" doc:"The time when that floor was first set"`
-	MinReplicas      int32             `json:"minReplicas" doc:"The floor: the highest one until the next decision. Without a usable forecast, it is the operator's own minReplicas"`
-	Moves            []Move            `json:"moves,omitempty" doc:"The floors until the decision expires, in the order of time, if the controller changes the floor between runs"`
-	Live             *Live             `json:"live,omitempty" doc:"Present if the controller may raise the floor by the usage of the last minutes"`
-	Memory           *PodMemory        `json:"memory,omitempty" doc:"Which part of the memory counts; absent if memory takes no part, or if the number of pods is unknown"`
-	Plateau          *Plateau          `json:"plateau,omitempty" doc:"Present while the autoscaler keeps its own target, because the pods went flat under a raised one"`
-	Shortage         *Shortage         `json:"shortage,omitempty" doc:"Present if the forecast of the next day needs more pods than maxReplicas"`
-	Budget           *Budget           `json:"budget,omitempty" doc:"The state of the budget; absent if the pods were never measured, and in a summary unless it limits the floors"`
-	MaxReplicas      int32             `json:"maxReplicas" doc:"The ceiling"`
-	Reason           schemas.Reason    `json:"reason" doc:"The reason, as a code" example:"FloorRaised"`
-	Message          string            `json:"message,omitempty" doc:"The reason, as a sentence"`
-	Expires          time.Time         `json:"expires" doc:"The time when the operator's own minReplicas returns, unless a run renews the floor"`
-	Applied          bool              `json:"applied" doc:"Whether the floor was written to the cluster"`
+	Component        ComponentID            `json:"component"`
+	Time             time.Time              `json:"time" doc:"The time of the decision"`
+	Run              string                 `json:"run,omitempty" doc:"The run that made the decision"`
+	Policy           *Policy                `json:"policy,omitempty" doc:"The policy at that time"`
+	Profile          string                 `json:"profile,omitempty" doc:"The set of plugins that made the decision"`
+	Replay           string                 `json:"replay,omitempty" doc:"What a replay of the last days shows, if the quantile was chosen by one"`
+	Advice           string                 `json:"advice,omitempty" doc:"Another target of the autoscaler that would be better, as that replay shows"`
+	AdviceCommand    string                 `json:"adviceCommand,omitempty" doc:"The shell command that sets that target; absent if there is no advice, or if the target is not that of a HorizontalPodAutoscaler in a namespace"`
+	Formula          string                 `json:"formula,omitempty" doc:"The formula from usage to replicas; absent means quantile"`
+	Model            string                 `json:"model,omitempty" doc:"SHA-256 of the model; absent if the forecasts came without one"`
+	Histories        map[string]Grade       `json:"histories,omitempty" doc:"For each resource, what its history allows"`
+	Forecasters      map[string]string      `json:"forecasters,omitempty" doc:"The forecaster of the first hours, for each resource"`
+	Mixtures         []Mixture              `json:"mixtures,omitempty" doc:"The weights of forecasters, if several take part in a forecast"`
+	From             time.Time              `json:"from" doc:"The start of the window whose highest demand the floor must serve"`
+	To               time.Time              `json:"to" doc:"The end of that window"`
+	Demands          []Demand               `json:"demands,omitempty" doc:"The number of replicas that each resource needs"`
+	Clamps           []Clamp                `json:"clamps,omitempty" doc:"The limits that were applied, in order"`
+	PreviousReplicas *int32                 `json:"previousReplicas,omitempty" doc:"The floor before this decision; absent in the first decision"`
+	PreviousSince    *time.Time             `json:"previousSince,omitempty" doc:"The time when that floor was first set"`
+	MinReplicas      int32                  `json:"minReplicas" doc:"The floor: the highest one until the next decision. Without a usable forecast, it is the operator's own minReplicas"`
+	Moves            []Move                 `json:"moves,omitempty" doc:"The floors until the decision expires, in the order of time, if the controller changes the floor between runs"`
+	Live             *Live                  `json:"live,omitempty" doc:"Present if the controller may raise the floor by the usage of the last minutes"`
+	Memory           *PodMemory             `json:"memory,omitempty" doc:"Which part of the memory counts; absent if memory takes no part, or if the number of pods is unknown"`
+	Plateau          *Plateau               `json:"plateau,omitempty" doc:"Present while the autoscaler keeps its own target, because the pods went flat under a raised one"`
+	Shortage         *Shortage              `json:"shortage,omitempty" doc:"Present if the forecast of the next day needs more pods than maxReplicas"`
+	Incidents        schemas.IgnoredPeriods `json:"incidents,omitempty" doc:"The periods that are not learned from, because their usage was far above all other days"`
+	Budget           *Budget                `json:"budget,omitempty" doc:"The state of the budget; absent if the pods were never measured, and in a summary unless it limits the floors"`
+	MaxReplicas      int32                  `json:"maxReplicas" doc:"The ceiling"`
+	Reason           schemas.Reason         `json:"reason" doc:"The reason, as a code" example:"FloorRaised"`
+	Message          string                 `json:"message,omitempty" doc:"The reason, as a sentence"`
+	Expires          time.Time              `json:"expires" doc:"The time when the operator's own minReplicas returns, unless a run renews the floor"`
+	Applied          bool                   `json:"applied" doc:"Whether the floor was written to the cluster"`
 }
 
 // Demand is the number of replicas that one resource needs in the window of a decision.
@@ -175,7 +176,7 @@ func NewDecision(d *schemas.Decision) Decision {
 	policy := NewPolicy(&d.Policy)
 	w := Decision{
 		Component: ComponentID(d.Component), Time: d.Time, Run: d.Run, Policy: &policy, Profile: d.Profile, Formula: string(d.Formula), Model: d.Model,
-		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau), Shortage: (*Shortage)(d.Shortage),
+		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau), Shortage: (*Shortage)(d.Shortage), Incidents: d.Incidents,
 		From: d.From, To: d.To, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince,
 		MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Reason: d.Reason, Message: d.Message, Expires: d.Expires, Applied: d.Applied, Replay: d.Replay, Advice: d.Advice, AdviceCommand: d.AdviceCommand,
 	}

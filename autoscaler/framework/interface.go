@@ -159,6 +159,8 @@ type Candidate struct {
 	LoadProblem string
 	// Plateau is that of the decision: see [schemas.Decision].
 	Plateau *schemas.Level
+	// Incidents are those of the decision: see [schemas.Decision]. Series lacks them.
+	Incidents schemas.IgnoredPeriods
 	// Budget is the account that limits the floors. It is nil if the pods were never measured.
 	Budget *schemas.BudgetAccount
 	// Target is the workload of the component. It is nil if there is no cluster.

@@ -15,7 +15,7 @@ import (
 // Guard compares what has happened in the last week with what the autoscalers alone would have
 // done. A component that was worse off gets a more careful choice in the table: floors with the
 // user's own target or, if it had these, no floor. Without floors, it is no longer worse off,
-// so that it gets them back after a week.
+// so that it gets them back after a week. A day with an ignored period does not count.
 func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error {
 	set, _, err := forecasts.LatestDecisions(ctx, store)
 	if err != nil {
@@ -42,7 +42,7 @@ func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error
 		if c := table.Of(d.Component); c.Choice != nil {
 			var days []*daily.Balance
 			for _, t := range week {
-				if b := t.Of(d.Component).Balance; b != nil {
+				if b := t.Of(d.Component).Balance; b != nil && !d.Ignored().Overlaps(t.Day, t.Day.Add(day)) {
 					days = append(days, b)
 				}
 			}

@@ -42,7 +42,8 @@ func Prepare(k *framework.Candidate, c *schemas.Choice) {
 	}
 	p := k.Policy
 	if price := Price(Apply(&p, c).LivePrice); price > 0 {
-		if usage := k.Series[load]; k.Moves && mayFollow(&p, k.Requests) && usage != nil && k.Now.Sub(usage.End()) < 2*schemas.DefaultStep {
+		ignored := p.Ignored.Overlaps(k.Now, k.Now.Add(schemas.DefaultStep)) // the usage that they would follow
+		if usage := k.Series[load]; k.Moves && !ignored && mayFollow(&p, k.Requests) && usage != nil && k.Now.Sub(usage.End()) < 2*schemas.DefaultStep {
 			k.Live = live.Allow(usage, price.inPods(&c.Alone), serves, p.MaxReplicas)
 		}
 		if k.Live == nil {

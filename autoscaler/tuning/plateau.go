@@ -35,7 +35,7 @@ func Plateaus(ctx context.Context, s *samples.Snapshot, before []schemas.Decisio
 		if m := recent[d.Component]; m != nil && m.scaled.Setup() != nil {
 			level = m.plateau(d, start)
 		}
-		if level != nil && end.Sub(level.At) < (Days+1)*day {
+		if level != nil && end.Sub(level.At) < (Days+1)*day && !d.Policy.Ignored.Overlaps(level.At, level.At.Add(time.Minute)) {
 			out[d.Component] = level
 		}
 	}

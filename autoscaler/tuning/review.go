@@ -2,6 +2,7 @@ package tuning
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -123,9 +124,12 @@ func (r *Review) under(s setting, scheduled []int32, each func(*replay.Minute)) 
 		return err
 	}
 	r.limited[s] = spent.limited
-	now := 0
+	now, counted := 0, r.past.Ignored.Blank(r.alone, r.start, time.Minute)
 	_, err = replay.RunFunc(replay.Config{}, &w, r.start, len(planned), func(minute int) (int32, int32) {
 		now = minute
+		if math.IsNaN(counted[now]) {
+			return scheduled[now], 0
+		}
 		return max(scheduled[now], spent.limit(now, min(planned[now], w.MaxReplicas))), spent.limit(now, live[now])
 	}, func(m *replay.Minute) {
 		spent.count(now, m, scheduled[now])
@@ -306,7 +310,17 @@ func forecast(course *hedge.Course, past *schemas.Series, period, horizon int, r
 	return bank.SeasonalNaive(past, period, past.Len(), horizon, schemas.DefaultLevels())
 }
 
-// covers reports whether nearly all minutes of the days before an end are known.
+// covers reports whether nearly all minutes of the days before an end are known or ignored. More
+// than half of them must be known.
 func (p *Past) covers(end time.Time) bool {
-	return p.Workload.Known(end.Add(-Days*day), end) >= known
+	start := end.Add(-Days * day)
+	measured, ignored := p.Workload.Known(start, end), 0.
+	if p.Ignored.Overlaps(start, end) {
+		for _, v := range p.Ignored.Blank(make([]float64, Days*minutesADay), start, time.Minute) {
+			if math.IsNaN(v) {
+				ignored += 1. / (Days * minutesADay)
+			}
+		}
+	}
+	return measured > .5 && measured+ignored >= known
 }

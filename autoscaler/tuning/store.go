@@ -93,12 +93,12 @@ func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Deci
 	if schemas.CodeOf(err) == schemas.CodeUnavailable {
 		return err
 	}
-	policies := map[schemas.ComponentID]*schemas.Policy{}
+	newest := map[schemas.ComponentID]*schemas.Decision{}
 	var ids []schemas.ComponentID // decisions are in the order of components
 	for i := range decisions {
 		if d := &decisions[i]; d.Policy.Mode != schemas.Off && d.Formula != schemas.FormulaClassic {
 			ids = append(ids, d.Component)
-			policies[d.Component] = &d.Policy
+			newest[d.Component] = d
 			if d.Plateau != nil { // what its pods have reached earlier no longer counts
 				delete(before, d.Component)
 			}
@@ -127,7 +127,7 @@ func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Deci
 		for i, id := range some {
 			group.Go(func() error {
 				if ctx.Err() == nil && weeks[id] != nil {
-					chosen[i], refused[i] = choose(policies[id], &histories[i], weeks[id], before[id], end)
+					chosen[i], refused[i] = choose(newest[id], &histories[i], weeks[id], before[id], end)
 				}
 				return nil
 			})
@@ -151,6 +151,13 @@ func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Deci
 type measured struct {
 	samples.Minutes
 	scaled samples.Scaled
+}
+
+// blank makes the usage of some periods unknown. Start is the time of the first minute.
+func (m *measured) blank(ignored schemas.IgnoredPeriods, start time.Time) {
+	for _, values := range []*[]float64{&m.CPU, &m.Memory, &m.Load, &m.Backlog} {
+		*values = ignored.Blank(*values, start, time.Minute)
+	}
 }
 
 // measuredIn returns that of some components, which must be sorted. Those without readings are absent.
@@ -177,7 +184,9 @@ func measuredIn(ctx context.Context, s *samples.Snapshot, ids []schemas.Componen
 
 // choose makes the choice for one component, nil if too little is known. The choice of the day
 // before may be nil.
-func choose(p *schemas.Policy, h *schemas.History, week *measured, before *schemas.Choice, end time.Time) (*schemas.Choice, error) {
+func choose(d *schemas.Decision, h *schemas.History, week *measured, before *schemas.Choice, end time.Time) (*schemas.Choice, error) {
+	p, ignored := &d.Policy, d.Ignored()
+	week.blank(ignored, end.Add(-Days*day))
 	described, setup := replay.SetupOf(p, h.Requests), week.scaled.Setup()
 	if setup != nil {
 		*described = *setup
@@ -192,7 +201,7 @@ func choose(p *schemas.Policy, h *schemas.History, week *measured, before *schem
 		return nil, err
 	}
 	past := Past{
-		Workload: *w, Series: h.Series, End: end, LeadTime: p.LeadTime, Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before,
+		Workload: *w, Series: ignored.BlankSeries(h.Series), Ignored: ignored, End: end, LeadTime: p.LeadTime, Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before,
 		MaxStep: p.MaxStep, Hold: p.Hold, Budget: p.Budget,
 		Measured: &replay.Trace{Start: w.Serving.Start, Values: week.CPU},
 		Live:     mayFollow(p, h.Requests), KeepsWindow: w.Load() != schemas.CPU || !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),

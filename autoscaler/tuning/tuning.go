@@ -110,6 +110,8 @@ type Past struct {
 	Hold    time.Duration
 	// Budget is that of the policy: see [schemas.Policy].
 	Budget float64
+	// Ignored are the periods whose usage is left out on purpose. Their floors count for nothing.
+	Ignored schemas.IgnoredPeriods
 	// KeepsWindow means that self-scaling cannot set the stabilization window and give it back. One
 	// that is safe only under floors is then never chosen.
 	KeepsWindow bool

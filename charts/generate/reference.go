@@ -149,6 +149,8 @@ The settings beside ` + "`service`" + ` apply to all components of the service. 
 	fields(&b, settings)
 	b.WriteString("\n## announced\n\nAn entry has these fields:\n\n")
 	fields(&b, at(settings, "announced", "items", "properties"))
+	b.WriteString("\n## ignored\n\nAn entry has these fields:\n\n")
+	fields(&b, at(settings, "ignored", "items", "properties"))
 	b.WriteString("\n## components\n\nAn entry has these fields, and all settings above:\n\n")
 	fields(&b, unlike(at(settings, "components", "items", "properties"), settings))
 	return []byte(b.String()), nil

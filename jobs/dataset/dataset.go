@@ -90,11 +90,22 @@ func Build(ctx context.Context, opts Options, env jobs.Env) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	ignored, err := b.ignored(ctx)
+	if schemas.CodeOf(err) == schemas.CodeUnavailable {
+		return nil, err
+	}
+	if err != nil {
+		env.Log.Warn("ignored periods may be in the dataset, because the newest decisions cannot be read", "error", err)
+	}
 	var shards []string
 	for _, part := range passes(ids, opts.ShardSize, int(b.to.Sub(b.from)/snapshot.Step())) {
 		histories, err := snapshot.Histories(ctx, part, b.from, b.to)
 		if err != nil {
 			return nil, err
+		}
+		for i := range histories {
+			h := &histories[i]
+			h.Series = ignored[h.Component].BlankSeries(h.Series)
 		}
 		for shard := range slices.Chunk(histories, opts.ShardSize) {
 			id := schemas.ShardID(len(shards))
@@ -136,10 +147,11 @@ type builder struct {
 	snapshot     *samples.Snapshot
 	input        artifact.Input
 	from, to     time.Time
+	decisions    string // see [decisionsLabel]
 }
 
 // plan stores the input of the dataset before any of it is written: the head of the
-// table, and the window. A run that was killed and started again reads its plan. It
+// table, the window, and the decisions that say what is ignored. A run that was killed and started again reads its plan. It
 // therefore creates the same bytes, even if the table has changed.
 func (b *builder) plan(ctx context.Context, now time.Time, days int) error {
 	table := samples.New(b.store, samples.Options{})
@@ -167,7 +179,7 @@ func (b *builder) plan(ctx context.Context, now time.Time, days int) error {
 			return err
 		}
 	}
-	b.from, b.to = plan.From, plan.To
+	b.from, b.to, b.decisions = plan.From, plan.To, plan.Labels[decisionsLabel]
 	b.input, err = b.snapshot.Head.Input()
 	return err
 }
@@ -191,6 +203,9 @@ func (b *builder) newPlan(ctx context.Context, now time.Time, days int) (artifac
 	}
 	m := b.manifest(planShard)
 	m.Labels["head"] = strconv.FormatUint(head.Number, 10)
+	if err := b.noteDecisions(ctx, &m); err != nil {
+		return artifact.Manifest{}, err
+	}
 	return b.store.CommitManifest(ctx, m.Key(), m)
 }
 

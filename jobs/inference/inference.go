@@ -252,6 +252,9 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 				candidates[i] = NewCandidate(&few[i], env.Now, catalog, before[few[i].Component])
 				candidates[i].Plateau, candidates[i].NotReplayed = plateaus[few[i].Component], refused[few[i].Component]
 				candidates[i].LoadProblem = problems[few[i].Component]
+				if err := p.ignore(candidates[i]); err != nil {
+					return nil, err
+				}
 				tuning.Prepare(candidates[i], choices[few[i].Component])
 			}
 			if err := balance.Charge(ctx, snapshot, candidates, choices, set.DataUntil); err != nil {

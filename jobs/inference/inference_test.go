@@ -73,13 +73,15 @@ func since(from time.Time, f func(time.Time) (float64, bool)) func(time.Time) (f
 
 // catalog has everything managed, with pods that the tests look at.
 type catalog struct {
-	modes map[string]schemas.Mode
-	most  int32 // 30 where it is 0
+	modes   map[string]schemas.Mode
+	most    int32 // 30 where it is 0
+	ignored schemas.IgnoredPeriods
 }
 
 func (c catalog) Policy(id schemas.ComponentID) schemas.Policy {
 	p := schemas.DefaultPolicy()
 	p.Mode, p.MaxReplicas = schemas.Auto, cmp.Or(c.most, 30)
+	p.Ignored = c.ignored
 	if m, ok := c.modes[id.Component]; ok {
 		p.Mode = m
 	}
@@ -112,6 +114,7 @@ type setup struct {
 	binder  *binder
 	modes   map[string]schemas.Mode
 	most    int32
+	ignored schemas.IgnoredPeriods
 	without string // a plugin that the profile lacks
 	// meanwhile, if not nil, is called once, while the next run decides.
 	meanwhile func()
@@ -151,7 +154,7 @@ func (s *setup) infer(t *testing.T, run string, now time.Time) error {
 				s.meanwhile = nil
 				f()
 			}
-			return catalog{s.modes, s.most}, nil
+			return catalog{s.modes, s.most, s.ignored}, nil
 		},
 		Framework: func(_ string, trained []models.Trained) (*runtime.Framework, error) {
 			library := learned.NewLibrary()

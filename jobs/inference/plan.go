@@ -29,8 +29,9 @@ type plan struct {
 
 // set is a set of plugins, with the indexes of its components in the results.
 type set struct {
-	session *runtime.Session
-	places  []int
+	framework *runtime.Framework
+	session   *runtime.Session
+	places    []int
 }
 
 func (c *Config) newPlan(run string, catalog Catalog, trained []models.Trained) (*plan, error) {
@@ -52,9 +53,27 @@ func (p *plan) set(name string) (*set, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &set{session: fw.Begin(p.run)}
+	s := &set{framework: fw, session: fw.Begin(p.run)}
 	p.sets[name] = s
 	return s, nil
+}
+
+// profileOf returns the name of the set of a candidate.
+func (p *plan) profileOf(k *framework.Candidate) string {
+	if p.profiler == nil {
+		return ""
+	}
+	return p.profiler.Profile(k.Component)
+}
+
+// ignore is [runtime.Framework.Ignore] with the plugins of a candidate.
+func (p *plan) ignore(k *framework.Candidate) error {
+	s, err := p.set(p.profileOf(k))
+	if err != nil {
+		return err
+	}
+	s.framework.Ignore(k)
+	return nil
 }
 
 // add decides about candidates, and frees the memory of their series and forecasts.
@@ -84,10 +103,7 @@ func (p *plan) forecast(ctx context.Context, candidates []*framework.Candidate) 
 	first := len(p.results)
 	parts := map[string][]*framework.Candidate{}
 	for i, k := range candidates {
-		name := ""
-		if p.profiler != nil {
-			name = p.profiler.Profile(k.Component)
-		}
+		name := p.profileOf(k)
 		s, err := p.set(name)
 		if err != nil {
 			return nil, err

@@ -195,6 +195,31 @@ spec:
                       format: int32
                       minimum: 2
                       maximum: 100
+              ignored:
+                description: "Periods whose usage must not be learned from, such as an incident or a load test. Forecasts, training, the nightly tuning, live floors and guards treat them as not measured."
+                type: array
+                maxItems: 20
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [name]
+                items:
+                  type: object
+                  required: [name, from, to]
+                  properties:
+                    name:
+                      description: "What happened, such as load test."
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    from:
+                      description: "The start of the period with its time zone, such as 2026-03-17T10:00:00Z or 2026-03-17T11:00:00+01:00."
+                      type: string
+                      maxLength: 35
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
+                    to:
+                      description: "The end of the period, in the same form."
+                      type: string
+                      maxLength: 35
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
               createHPA:
                 description: "Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that autoscaler when the mode is no longer Auto. The default is false."
                 type: boolean
@@ -385,6 +410,31 @@ spec:
                             format: int32
                             minimum: 2
                             maximum: 100
+                    ignored:
+                      description: "Periods whose usage must not be learned from, such as an incident or a load test. Forecasts, training, the nightly tuning, live floors and guards treat them as not measured."
+                      type: array
+                      maxItems: 20
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [name]
+                      items:
+                        type: object
+                        required: [name, from, to]
+                        properties:
+                          name:
+                            description: "What happened, such as load test."
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                          from:
+                            description: "The start of the period with its time zone, such as 2026-03-17T10:00:00Z or 2026-03-17T11:00:00+01:00."
+                            type: string
+                            maxLength: 35
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
+                          to:
+                            description: "The end of the period, in the same form."
+                            type: string
+                            maxLength: 35
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
                     createHPA:
                       description: "Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that autoscaler when the mode is no longer Auto. The default is false."
                       type: boolean

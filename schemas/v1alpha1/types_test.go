@@ -195,6 +195,7 @@ func TestTheSchemaHasTheFieldsOfTheType(t *testing.T) {
 	one, when, profile, policy := int32(1), metav1.Now(), "default", schemas.DefaultPolicy()
 	settings := policy.Settings()
 	settings.Profile = &profile
+	settings.Ignored = schemas.IgnoredPeriods{{Name: "n", From: "f", To: "t"}}
 	settings.Announced = schemas.Announcements{{Name: "n", Days: []string{"Friday"}, Date: "d", Start: "s", End: "e", TimeZone: "z", MinReplicas: 1, Times: 2}}
 	full := v1alpha1.ScalingPolicy{
 		Spec: v1alpha1.ScalingPolicySpec{Service: "shop", Settings: settings, Components: []v1alpha1.ComponentSettings{{Name: "web", Settings: settings}}},

@@ -576,6 +576,41 @@ func TestChangeSettings(t *testing.T) {
 	p.quiet()
 }
 
+// The browser is in Athens, two hours ahead of UTC in March.
+func TestChangeTheBudgetAndIgnoreAPeriod(t *testing.T) {
+	w := newWorld(t, setup{})
+	p := newTab(t, desk)
+	p.open(w.url + "#/components/shop/catalogue/search")
+	p.sees("at most 50 % more replica-hours")
+	p.click(".actions button", "Settings")
+	p.until("the form is there", `document.querySelector('dialog fieldset input')`)
+	p.click("dialog button", "Ignore a period")
+	p.until("the period can be described", `document.querySelector('.ignored')`)
+	p.accessible()
+	fill := func(label, value string) {
+		t.Helper()
+		p.eval(fmt.Sprintf(`(() => {
+			const input = [...document.querySelectorAll('dialog label')].find(l => l.textContent.trim().startsWith(%q)).querySelector('input');
+			input.value = %q;
+			input.dispatchEvent(new Event('input', {bubbles: true}));
+		})()`, label, value), nil)
+	}
+	fill("Most that floors may add", "20")
+	fill("From", "2026-03-17T12:00")
+	fill("To", "2026-03-17T11:00")
+	p.click("dialog button", "Save")
+	p.sees("to must be after from")
+	fill("To", "2026-03-17T15:00")
+	p.shoot("settings-ignored")
+	p.click("dialog button", "Save")
+	p.sees("The settings of shop/catalogue/search have changed.")
+	got := w.services.settings(search)
+	if got.Budget == nil || *got.Budget != 20 || len(got.Ignored) != 1 || got.Ignored[0].From != "2026-03-17T10:00:00Z" || got.Ignored[0].To != "2026-03-17T13:00:00Z" {
+		t.Errorf("the settings are %+v", got)
+	}
+	p.quiet()
+}
+
 // The first cards say what the floors were worth, in minutes that an operator can judge.
 func TestStory(t *testing.T) {
 	sum := func(components, short, alone int) wire.BalanceSum {

@@ -128,6 +128,7 @@ func remark(c *framework.Candidate, d *schemas.Decision) {
 	if l := c.Plateau; l != nil {
 		d.Message += fmt.Sprintf("; the autoscaler keeps its own target, because the pods went flat at %s each on %s", replicas.Quantity(schemas.CPU, l.Cores), l.At.UTC().Format("2006-01-02 15:04Z"))
 	}
+	d.Message += recentIncident(c)
 	if c.NotReplayed != "" {
 		d.Message += "; the last week is not replayed: " + c.NotReplayed
 	}
@@ -204,7 +205,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		Event:     framework.ReadEvent(r.state),
 		Collapsed: collapsed(c),
 	})
-	d.Profile, d.Plateau = f.profile.Name, c.Plateau
+	d.Profile, d.Plateau, d.Incidents = f.profile.Name, c.Plateau, c.Incidents
 	for _, demand := range d.Demands {
 		forecast := r.Forecasts[demand.Resource]
 		winner := forecast.Forecasters[0]

@@ -5,6 +5,7 @@ package calendarview
 
 import (
 	"context"
+	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/forecast/calendar"
@@ -27,6 +28,11 @@ func New(c *calendar.Calendars) *Calendar { return &Calendar{c} }
 
 // Name returns [Name].
 func (*Calendar) Name() string { return Name }
+
+// HasEvent reports whether a calendar of a service marks any part of a period.
+func (p *Calendar) HasEvent(service string, from, to time.Time) bool {
+	return len(p.calendars.Of(service).Between(from, to)) > 0
+}
 
 // restoreKey is the key of what turns a forecast of the view into one of the series.
 type restoreKey struct{ resource schemas.Resource }

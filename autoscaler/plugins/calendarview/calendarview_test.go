@@ -99,9 +99,11 @@ func decide(t *testing.T, u usage, days int, now time.Time, s settings, changes 
 		change(&policy)
 	}
 	before := slices.Clone(series.Mean)
-	r := fw.Run(t.Context(), "run", []*framework.Candidate{{
+	candidate := &framework.Candidate{
 		Component: id, Now: now, Policy: policy, Series: map[schemas.Resource]*schemas.Series{schemas.CPU: series}, Requests: schemas.Requests{schemas.CPU: .5},
-	}})[0]
+	}
+	fw.Ignore(candidate)
+	r := fw.Run(t.Context(), "run", []*framework.Candidate{candidate})[0]
 	if !cmp.Equal(before, series.Mean, cmpopts.EquateNaNs()) {
 		t.Error("the series itself was changed")
 	}
@@ -218,6 +220,15 @@ func TestAnAnnouncedEventIsForecastLikeItsEarlierOccurrences(t *testing.T) {
 	unknown := []string{"SUMMARY:Launch; DTSTART:20260317T100000Z; DURATION:PT4H"}
 	if d := difference(forecast(t, office(time.UTC), 14, now, settings{events: unknown}), forecast(t, office(time.UTC), 14, now, settings{})); d != 0 {
 		t.Errorf("an event that was never seen changes the forecast by %g", d)
+	}
+}
+
+func TestAnEventIsNoIncident(t *testing.T) {
+	once := office(time.UTC).times(4, day(12, 10), day(12, 14))
+	for incidents, events := range [][]string{{"SUMMARY:Sale; DTSTART:20260312T100000Z; DURATION:PT4H"}, nil} {
+		if _, d := decide(t, once, 15, day(17, 0), settings{events: events}); len(d.Incidents) != incidents {
+			t.Errorf("with the events %q, the incidents are %v", events, d.Incidents)
+		}
 	}
 }
 

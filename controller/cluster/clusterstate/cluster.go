@@ -219,7 +219,7 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 // settings spells what people set in a policy or in the bounds of their autoscaler. What is measured or
 // chosen by a replay is left out.
 func settings(p *schemas.Policy) string {
-	return fmt.Sprint(p.MinReplicas, p.MaxReplicas, p.CPUUtilization, p.Protection, p.Budget, p.Tuning, p.MaxTarget, p.MaxStep, p.Hold, p.CreateHPA, p.Announced)
+	return fmt.Sprint(p.MinReplicas, p.MaxReplicas, p.CPUUtilization, p.Protection, p.Budget, p.Tuning, p.MaxTarget, p.MaxStep, p.Hold, p.CreateHPA, p.Announced, p.Ignored)
 }
 
 func serviceOf(id schemas.ComponentID) cluster.ServiceKey {

@@ -68,7 +68,11 @@ func property(s *schemas.Setting) []string {
 		add("  type: string", `  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`, "  maxLength: 32", "  x-kubernetes-validations:",
 			`  - rule: "duration(self) >= duration('0s') && duration(self) <= duration('24h')"`, "    message: must be from 0s to 24h")
 	case reflect.TypeFor[schemas.Announcements]():
-		add(announcements()...)
+		add(list(s.Type.Elem(), 50, "    required: [name]", "    x-kubernetes-validations:",
+			`    - rule: "has(self.minReplicas) != has(self.times)"`, "      message: must have either minReplicas or times",
+			`    - rule: "!has(self.date) || !has(self.days)"`, "      message: must not have both date and days")...)
+	case reflect.TypeFor[schemas.IgnoredPeriods]():
+		add(list(s.Type.Elem(), 20, "    required: [name, from, to]")...)
 	default:
 		add("  type: string")
 		if values := s.Tag.Get("enum"); values != "" {
@@ -80,16 +84,11 @@ func property(s *schemas.Setting) []string {
 	return lines
 }
 
-// announcements returns the schema of a list of [schemas.Announced], without its name.
-func announcements() []string {
-	lines := []string{
-		"  type: array", "  maxItems: 50", "  x-kubernetes-list-type: map", "  x-kubernetes-list-map-keys: [name]", "  items:",
-		"    type: object", "    required: [name]", "    x-kubernetes-validations:",
-		`    - rule: "has(self.minReplicas) != has(self.times)"`, "      message: must have either minReplicas or times",
-		`    - rule: "!has(self.date) || !has(self.days)"`, "      message: must not have both date and days",
-		"    properties:",
-	}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[schemas.Announced]()) {
+// list returns the schema of a list of named items, without its own name. Rules are further lines for an item.
+func list(item reflect.Type, most int, rules ...string) []string {
+	lines := []string{"  type: array", fmt.Sprint("  maxItems: ", most), "  x-kubernetes-list-type: map", "  x-kubernetes-list-map-keys: [name]", "  items:", "    type: object"}
+	lines = append(append(lines, rules...), "    properties:")
+	for _, f := range reflect.VisibleFields(item) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		lines = append(lines, "      "+name+":", fmt.Sprintf("        description: %q", f.Tag.Get("doc")))
 		switch f.Type.Kind() {

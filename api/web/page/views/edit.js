@@ -1,5 +1,5 @@
 // The settings of one component, to be changed: bounds, protection, the target of
-// its autoscaler, and the floors that people announce.
+// its autoscaler, the floors that people announce, and the periods that are ignored.
 
 import {html, useState} from '../lib.js';
 import * as client from '../client.js';
@@ -21,7 +21,7 @@ const numbers = [
 // inWords says what the server refuses in the words of the form.
 function inWords({message, errors}) {
   const said = errors?.length ? errors.map(e => `${e.location.replace('body.', '')} ${e.message}`).join('; ') : message.replace(/^ScalingPolicy \S+: component \S+: /, '');
-  return numbers.reduce((text, n) => text.replaceAll(n.name, `“${n.label}”`), said.replace(/^announced announced/, 'The announced floor'));
+  return numbers.reduce((text, n) => text.replaceAll(n.name, `“${n.label}”`), said.replace(/^announced announced/, 'The announced floor').replace(/^ignored ignored/, 'The ignored'));
 }
 
 const days = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
@@ -39,7 +39,7 @@ function Form({c, path, known, changed, close}) {
   const {write} = useServer();
   const [form, setForm] = useState(() => ({
     ...Object.fromEntries(numbers.map(n => [n.name, own[n.name] ?? ''])),
-    protection: own.protection ?? '', tuning: own.tuning ?? '', announced: own.announced ?? null,
+    protection: own.protection ?? '', tuning: own.tuning ?? '', announced: own.announced ?? null, ignored: own.ignored ?? null,
   }));
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState(null);
@@ -62,7 +62,7 @@ function Form({c, path, known, changed, close}) {
       if (value !== (own[name] ?? null)) patch[name] = value;
     }
     for (const name of ['protection', 'tuning']) if (form[name] !== (own[name] ?? '')) patch[name] = form[name] || null;
-    if (JSON.stringify(form.announced) !== JSON.stringify(own.announced ?? null)) patch.announced = form.announced;
+    for (const name of ['announced', 'ignored']) if (JSON.stringify(form[name]) !== JSON.stringify(own[name] ?? null)) patch[name] = form[name];
     setBusy(true);
     setError(null);
     try {
@@ -78,6 +78,7 @@ function Form({c, path, known, changed, close}) {
   };
   const announced = form.announced ?? c.policy.announced ?? [];
   const edit = (i, more) => change({announced: announced.map((a, j) => (i === j ? {...a, ...more} : a))});
+  const ignored = form.ignored ?? c.policy.ignored ?? [];
   const {advice, adviceCommand: command} = c.decision ?? {};
   return html`<${Dialog} wide title=${`Settings of ${c.key}`} confirm="Save" busy=${busy} error=${error} onConfirm=${save} onCancel=${close} disabled=${!write || c.fixed}>
     ${(!write || c.fixed) && html`<p class="note">You may look, but not change anything.</p>`}
@@ -111,6 +112,12 @@ function Form({c, path, known, changed, close}) {
       ${announced.map((a, i) => html`<${Announced} key=${i} a=${a} edit=${more => edit(i, more)} remove=${() => change({announced: announced.filter((_, j) => j !== i)})} />`)}
       <button type="button" onClick=${() => change({announced: [...announced, {name: `Event ${announced.length + 1}`, date: '', start: '', end: '', timeZone: zone, minReplicas: ''}]})}>Announce a floor</button>
     </fieldset>
+    <fieldset disabled=${!write || c.fixed}>
+      <legend>Ignored periods</legend>
+      <p class="sub">For an incident or a load test whose usage self-scaling must not learn from.</p>
+      ${ignored.map((p, i) => html`<${Ignored} key=${i} p=${p} edit=${more => change({ignored: ignored.with(i, {...p, ...more})})} remove=${() => change({ignored: ignored.toSpliced(i, 1)})} />`)}
+      <button type="button" onClick=${() => change({ignored: [...ignored, {name: `Incident ${ignored.length + 1}`, from: '', to: ''}]})}>Ignore a period</button>
+    </fieldset>
   <//>`;
 }
 
@@ -138,5 +145,20 @@ function Announced({a, edit, remove}) {
       : html`<label>Replicas <input type="number" required min="1" value=${a.minReplicas} onInput=${e => edit({minReplicas: e.currentTarget.value && Number(e.currentTarget.value)})} /></label>`}
     <button type="button" class="bare" aria-label=${`Remove ${a.name}`} onClick=${remove}>Remove</button>
     <span class="sub">Times are those of ${a.timeZone || 'UTC'}.</span>
+  </div>`;
+}
+
+// local returns an instant as an input of the type datetime-local has it, and instant is the way back.
+const local = time => (time ? new Date(Date.parse(time) - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 16) : '');
+const instant = value => new Date(value).toISOString().replace('.000Z', 'Z');
+
+function Ignored({p, edit, remove}) {
+  const time = (label, name) => html`<label>${label} <input type="datetime-local" required min="2000-01-01T00:00" max="9999-01-01T00:00"
+    value=${local(p[name])} onInput=${e => e.currentTarget.validity.valid && edit({[name]: instant(e.currentTarget.value)})} /></label>`;
+  return html`<div class="ignored" role="group" aria-label=${`Ignored period ${p.name}`}>
+    <label>Name <input type="text" required maxlength="63" value=${p.name} onInput=${e => edit({name: e.currentTarget.value})} /></label>
+    ${time('From', 'from')} ${time('To', 'to')}
+    <button type="button" class="bare" aria-label=${`Remove ${p.name}`} onClick=${remove}>Remove</button>
+    <span class="sub">Times are those of ${zone}.</span>
   </div>`;
 }

@@ -27,6 +27,9 @@ type ManageOptions struct {
 	// Announce is an announced floor to add, and Withdraw the name of one to remove.
 	Announce *schemas.Announced
 	Withdraw string
+	// Ignore is an ignored period to add, and Unignore the name of one to remove.
+	Ignore   *schemas.IgnoredPeriod
+	Unignore string
 }
 
 func newManage(do *Commands, console Console) *cobra.Command {
@@ -34,6 +37,7 @@ func newManage(do *Commands, console Console) *cobra.Command {
 	var mode string
 	var reset []string
 	var announced schemas.Announced
+	var ignored schemas.IgnoredPeriod
 	settings := emptySettings()
 	cmd := &cobra.Command{
 		Use:   "manage [namespace/]service[/component]",
@@ -48,14 +52,18 @@ do not name stay as they are. The modes are
 A name is SERVICE, SERVICE/COMPONENT, NAMESPACE/WORKLOAD or NAMESPACE/SERVICE/COMPONENT.
 
 --announce adds a floor for a time in which you expect more load than usual. The pods are Ready
-at --start. Without --date or --day, it applies every day.`,
+at --start. Without --date or --day, it applies every day.
+
+--ignore marks a period, such as an incident or a load test, whose usage self-scaling must not
+learn from. It needs --from and --to.`,
 		Example: `  selfscale manage shop --namespace store --mode Auto
   selfscale manage store/shop/cart --min 2 --max 40 --protection strict
   selfscale manage store/shop/cart --tuning apply
   selfscale manage shop --reset min,max
   selfscale manage shop --announce "Black Friday" --date 2026-11-27 --time-zone Europe/Madrid --times 3
   selfscale manage shop --announce Match --day Friday --start 18:00 --end 23:00 --replicas 20
-  selfscale manage shop --withdraw Match`,
+  selfscale manage shop --withdraw Match
+  selfscale manage shop --ignore "load test" --from 2026-03-17T10:00:00Z --to 2026-03-17T13:00:00Z`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if len(args) != 1 {
 				return usagef(cmd, "manage takes one service or component, but was given %d", len(args))
@@ -88,7 +96,15 @@ at --start. Without --date or --day, it applies every day.`,
 			} else if f := firstChanged(cmd, announcedFlags...); f != "" {
 				return usagef(cmd, "--%s goes with --announce, which names the floor", f)
 			}
-			if set, err := json.Marshal(o.Settings); err != nil || string(set) == "{}" && len(o.Reset) == 0 && o.Announce == nil && o.Withdraw == "" {
+			if ignored.Name != "" {
+				if err := (schemas.IgnoredPeriods{ignored}).Validate(); err != nil {
+					return usagef(cmd, "%s", err)
+				}
+				o.Ignore = &ignored
+			} else if f := firstChanged(cmd, "from", "to"); f != "" {
+				return usagef(cmd, "--%s goes with --ignore, which names the period", f)
+			}
+			if set, err := json.Marshal(o.Settings); err != nil || string(set) == "{}" && len(o.Reset) == 0 && !o.ChangesLists() {
 				return usagef(cmd, "manage must have something to change, such as --mode Auto")
 			}
 			return do.Manage(cmd.Context(), o, console)
@@ -118,6 +134,10 @@ at --start. Without --date or --day, it applies every day.`,
 	flags.Int32Var(&announced.MinReplicas, "replicas", 0, "the floor, in replicas")
 	flags.Int32Var(&announced.Times, "times", 0, "the floor, as a multiple of the forecast")
 	flags.StringVar(&o.Withdraw, "withdraw", "", "remove the announced floor with this `name`")
+	flags.StringVar(&ignored.Name, "ignore", "", "add an ignored period with this `name`, or replace it")
+	flags.StringVar(&ignored.From, "from", "", "the `time` when it begins, such as 2026-03-17T10:00:00Z")
+	flags.StringVar(&ignored.To, "to", "", "the `time` when it ends, such as 2026-03-17T14:00:00+01:00")
+	flags.StringVar(&o.Unignore, "unignore", "", "remove the ignored period with this `name`")
 	flags.StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the service (default: all, and that of the kubeconfig's context first)")
 	o.register(cmd, do)
 	completeNames(cmd, do, Components, &o.ServerOptions)
@@ -128,6 +148,11 @@ at --start. Without --date or --day, it applies every day.`,
 		return names(cmd, do, NamesOptions{ServerOptions: o.ServerOptions, Kind: Announced, Typed: typed, Namespace: o.Namespace, Service: o.Service, Component: o.Component})
 	})
 	return cmd
+}
+
+// ChangesLists reports whether an announced floor or an ignored period is added or removed.
+func (o *ManageOptions) ChangesLists() bool {
+	return o.Announce != nil || o.Withdraw != "" || o.Ignore != nil || o.Unignore != ""
 }
 
 // name reads the name of a service or of a component.
@@ -165,7 +190,7 @@ func emptySettings() (s schemas.Settings) {
 // policyFlag returns the flag of selfscale manage for a setting: that of selfscale run or, if
 // there is none, one like the setting's name. Mode and announced floors have flags of their own.
 func policyFlag(s schemas.Setting) string {
-	if s.Name == "mode" || s.Name == "announced" {
+	if s.Name == "mode" || s.Name == "announced" || s.Name == "ignored" {
 		return ""
 	}
 	var name strings.Builder
@@ -182,7 +207,7 @@ func policyFlag(s schemas.Setting) string {
 
 // resettable returns the names that --reset takes.
 func resettable() []string {
-	names := []string{"mode", "announced"}
+	names := []string{"mode", "announced", "ignored"}
 	for _, s := range schemas.AllSettings() {
 		if f := policyFlag(s); f != "" {
 			names = append(names, f)

@@ -144,12 +144,12 @@ func Manage(ctx context.Context, o cli.ManageOptions, c cli.Console) error {
 	case schemas.CodeOf(err) != schemas.CodeNotFound || id.Service == "": // it may exist later
 		return err
 	}
-	if o.Announce != nil || o.Withdraw != "" {
+	if o.ChangesLists() {
 		now, err := api.ComponentPolicy(ctx, id)
 		if err != nil {
 			return err
 		}
-		if patch["announced"], err = announcements(now.Policy.Announced, &o); err != nil {
+		if err := patchLists(patch, now.Policy.Announced, now.Policy.Ignored, &o); err != nil {
 			return err
 		}
 	}
@@ -164,12 +164,12 @@ func Manage(ctx context.Context, o cli.ManageOptions, c cli.Console) error {
 }
 
 func manageService(ctx context.Context, api *Connection, s service, o cli.ManageOptions, patch map[string]any, c cli.Console) error {
-	if o.Announce != nil || o.Withdraw != "" {
+	if o.ChangesLists() {
 		now, err := api.ServicePolicy(ctx, s.namespace, s.name)
 		if err != nil {
 			return err
 		}
-		if patch["announced"], err = announcements(now.Settings.Announced, &o); err != nil {
+		if err := patchLists(patch, now.Settings.Announced, now.Settings.Ignored, &o); err != nil {
 			return err
 		}
 	}
@@ -201,27 +201,6 @@ func patchOf(o *cli.ManageOptions) (map[string]any, error) {
 		patch[setting] = nil
 	}
 	return patch, schemas.WithCode(schemas.CodeInternal, err)
-}
-
-// announcements returns the announced floors after a change.
-func announcements(now schemas.Announcements, o *cli.ManageOptions) (schemas.Announcements, error) {
-	after := schemas.Announcements{}
-	withdrawn := false
-	for _, a := range now {
-		switch {
-		case a.Name == o.Withdraw:
-			withdrawn = true
-		case o.Announce == nil || a.Name != o.Announce.Name:
-			after = append(after, a)
-		}
-	}
-	if o.Withdraw != "" && !withdrawn {
-		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "--withdraw must name an announced floor, but there is no %q", o.Withdraw)
-	}
-	if o.Announce != nil {
-		after = append(after, *o.Announce)
-	}
-	return after, nil
 }
 
 // managed says what a change has done. differ is the number of components of a service that

@@ -28,11 +28,21 @@ func TestClosedLoopWithLife(t *testing.T) {
 	check(t, err)
 	var all []sim.Workload
 	running := map[schemas.ComponentID]scenario{}
+	add := func(tuning string, s scenario) {
+		id := schemas.ComponentID{Service: tuning, Component: s.name}
+		if _, added := running[id]; s.name != "" && !added {
+			all, running[id] = append(all, s.workload(tuning)), s
+		}
+	}
+	byName := map[string]scenario{}
+	for _, s := range scenarios(*lifeSeed) {
+		byName[s.name] = s
+	}
 	for _, tuning := range []string{schemas.TuningAdvise, schemas.TuningApply} {
 		for _, s := range scenarios(*lifeSeed) {
 			if selected.MatchString(tuning + "/" + s.name) {
-				w := s.workload(tuning)
-				all, running[w.Component] = append(all, w), s
+				add(tuning, s)
+				add(tuning, byName[s.without])
 			}
 		}
 	}
@@ -54,6 +64,13 @@ func TestClosedLoopWithLife(t *testing.T) {
 		t.Logf("FIGURE %s in the week after the event: %d bad minutes, alone %d; %+.1f %%%s", id, with.UnderProvisionedMinutes, alone.UnderProvisionedMinutes, above(with, alone), x.table(id, installedDay))
 		if with.UnderProvisionedMinutes > alone.UnderProvisionedMinutes+10 {
 			t.Errorf("%s is worse off than under its HPA alone", id)
+		}
+		if name := running[id].without; name != "" {
+			usual := schemas.ComponentID{Service: id.Service, Component: name}
+			bad, cost := x.with[usual].days(eventDay+1, lifeDays).UnderProvisionedMinutes, x.cost(usual, eventDay+1, lifeDays)
+			if with.UnderProvisionedMinutes > bad+max(5, bad/4) || above(with, alone) > cost+5 {
+				t.Errorf("%s poisons the week after it: without the incident, that has %d bad minutes for %+.1f %%", id, bad, cost)
+			}
 		}
 		if most := running[id].mostCost; most > 0 && x.cost(id, installedDay, lifeDays) > most {
 			t.Errorf("%s costs %+.1f %%, want at most %+.0f %%", id, x.cost(id, installedDay, lifeDays), most)

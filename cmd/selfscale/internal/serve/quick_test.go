@@ -113,6 +113,7 @@ func (q *quick) decide(now time.Time) {
 		}
 		k := inference.NewCandidate(q.histories[id], now, q.cluster, previous)
 		k.Plateau = q.plateaus[id]
+		q.decider.Ignore(k)
 		tuning.Prepare(k, q.night.Of(id).Choice)
 		q.recentPast(id).Charge(k, q.night.Of(id).Choice)
 		candidates = append(candidates, k)

@@ -32,6 +32,8 @@ type scenario struct {
 	change change              // optional
 	// mostCost is the highest cost that passes, in percent above the HPA alone. 0 accepts any.
 	mostCost float64
+	// without names the same scenario without its incident. The week after must be nearly the same in both.
+	without string
 }
 
 func (s *scenario) workload(tuning string) sim.Workload {
@@ -100,13 +102,13 @@ func scenarios(seed uint64) []scenario {
 		{name: "no-rollouts-jvm", load: usual, pods: jvm, edit: quickStart, mostCost: 5},
 		{name: "no-rollouts-slow-jvm", load: usual, pods: slowJVM, edit: quickStart, mostCost: 5},
 
-		{name: "busy-loop", load: usual, change: busyLoop(ten)},
-		{name: "busy-loop-200", load: usual, edit: roomy, change: busyLoop(ten)},
-		{name: "busy-loop-night", load: usual, change: busyLoop(event + 20*60 + 30)},
-		{name: "busy-loop-cron", load: cron, change: busyLoop(ten)},
-		{name: "busy-loop-night-200", load: cron, edit: roomy, change: busyLoop(event + 20*60 + 50)},
-		{name: "load-test", load: scaled(usual, 4, between(ten, noon))},
-		{name: "flood", load: plus(usual, 60, between(ten, ten+6*60))},
+		{name: "busy-loop", without: "control", load: usual, change: busyLoop(ten)},
+		{name: "busy-loop-200", without: "control", load: usual, edit: roomy, change: busyLoop(ten)},
+		{name: "busy-loop-night", without: "control", load: usual, change: busyLoop(event + 20*60 + 30)},
+		{name: "busy-loop-cron", without: "cron", load: cron, change: busyLoop(ten)},
+		{name: "busy-loop-night-200", without: "cron", load: cron, edit: roomy, change: busyLoop(event + 20*60 + 50)},
+		{name: "load-test", without: "control", load: scaled(usual, 4, between(ten, noon))},
+		{name: "flood", without: "control", load: plus(usual, 60, between(ten, ten+6*60))},
 		{name: "flood-twice", load: plus(plus(usual, 60, between(ten, ten+3*60)), 60, between(ten+dayLong, ten+dayLong+3*60))},
 		{name: "flood-two-days", load: plus(usual, 60, between(ten, ten+2*dayLong))},
 		{name: "outage-all", load: usual, change: outage(sim.MetricsOutage, event+7*60, event+9*60)},
