@@ -13,6 +13,9 @@ import (
 // The caller adds the forecasts one after the other, because those of a large installation
 // do not fit in memory together.
 type Outlook struct {
+	// Idle is as in [Input]. Without it, a component that may sleep is expected to keep a pod.
+	Idle map[schemas.Resource]float64
+
 	last     schemas.Decision
 	interval time.Duration
 	// pods has, for each decision, the highest demand so far as a number of pods that is
@@ -82,8 +85,9 @@ func (o *Outlook) add(f *schemas.Forecast) {
 			continue
 		}
 		if next := d.From.Add(o.interval); o.moving {
-			demands = parts(d.From, next).add(&d, &part, request, 0, next)
+			demands = parts(d.From, next).add(&d, &part, request, o.Idle[f.Resource], next)
 		}
+		rest(&d, demands, o.Idle[f.Resource])
 		for _, x := range demands {
 			if n := pods(&x); !(n <= o.pods[i]) {
 				o.pods[i] = n

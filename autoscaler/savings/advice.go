@@ -31,6 +31,9 @@ type Advice struct {
 	MaxTooLow int
 	// Text says all of it in a few words.
 	Text string
+	// Withheld names a higher target that a safety rule holds back, with its saving and the evidence
+	// that it needs, or is "".
+	Withheld string
 }
 
 // Leave reports whether the workload is best left as it is.
@@ -56,10 +59,8 @@ func advise(w *Workload, next *schemas.Choice, least int32, price tuning.Price, 
 	} else if a.Floors {
 		parts = append(parts, "switch on")
 	}
-	if a.Target > 0 && w.Load() == schemas.Custom {
-		parts = append(parts, "target "+replicas.Quantity(schemas.Custom, w.Within(schemas.Custom, a.Target)))
-	} else if a.Target > 0 {
-		parts = append(parts, fmt.Sprintf("target %.0f %%", 100*a.Target))
+	if a.Target > 0 {
+		parts = append(parts, "target "+w.spell(a.Target))
 	}
 	if a.Stabilization > 0 {
 		parts = append(parts, fmt.Sprintf("stabilization %.0f s", a.Stabilization.Seconds()))
@@ -81,17 +82,30 @@ func advise(w *Workload, next *schemas.Choice, least int32, price tuning.Price, 
 	case a.Leave():
 		parts = []string{"leave it: no rhythm"}
 	}
+	a.Text = strings.Join(append(parts, s.remarks(w)...), ", ")
+	return a
+}
+
+// remarks name what is wrong with a workload, whatever the advice is.
+func (s *Saving) remarks(w *Workload) (parts []string) {
 	if w.MemoryBlocks() {
 		parts = append(parts, "memory blocks scaling down")
 	}
 	if w.Capacity[schemas.CPU].From == schemas.FromLimit && s.Today.UnderProvisionedMinutes > 0 {
 		parts = append(parts, "at the CPU limit for "+replicas.Count(int32(s.Today.UnderProvisionedMinutes), "minute"))
 	}
-	if a.MaxTooLow > tolerated {
-		parts = append(parts, fmt.Sprintf("maxReplicas %d is too low for %s", w.MaxReplicas, replicas.Count(int32(a.MaxTooLow), "minute")))
+	if n := s.Today.UnservableMinutes; n > tolerated {
+		parts = append(parts, fmt.Sprintf("maxReplicas %d is too low for %s", w.MaxReplicas, replicas.Count(int32(n), "minute")))
 	}
-	a.Text = strings.Join(parts, ", ")
-	return a
+	return parts
+}
+
+// spell returns a share of what a pod requests or serves, as a target of the autoscaler has it.
+func (w *Workload) spell(share float64) string {
+	if w.Load() == schemas.Custom {
+		return replicas.Quantity(schemas.Custom, w.Within(schemas.Custom, share))
+	}
+	return fmt.Sprintf("%.0f %%", 100*share)
 }
 
 // paid reports whether the changes that were advised on the judged days have paid. If they have

@@ -8,11 +8,13 @@
 package savings
 
 import (
+	"errors"
 	"math"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
+	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/forecast/pretrained"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -35,14 +37,18 @@ type Workload struct {
 	// Live means that it may have live floors. A ScaledObject on CPU has none, and keeps its own
 	// stabilization window.
 	Live bool
+	// KeepsTarget means that the CPU target is of a kind that self-scaling cannot set, such as an amount.
+	KeepsTarget bool
 	// Step is the time between two measurements, if the source says so.
 	Step time.Duration
 	// Budget is that of its policy: see [schemas.Policy].
 	Budget float64
+	// Calendar has the time zone and the events that forecasts take into account.
+	Calendar calendar.Calendar
 }
 
 // Borrows reports whether self-scaling can set the target and the window, and give them back.
-func (w *Workload) Borrows() bool { return w.Live && w.Load() == schemas.CPU }
+func (w *Workload) Borrows() bool { return w.Live && !w.KeepsTarget && w.Load() == schemas.CPU }
 
 // Saving is what some days of a workload come to.
 type Saving struct {
@@ -56,6 +62,8 @@ type Saving struct {
 	Tuned replay.Totals
 	// Advice is for the time after these days.
 	Advice Advice
+	// Recommended is what these days come to if Advice is followed from the first one on.
+	Recommended replay.Totals
 	// Match compares the replay with what really happened.
 	Match Match
 	// Coarse means that the days were replayed without live floors: see [Workload.MeasuredEvery].
@@ -119,6 +127,9 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 	if out.Days == 0 {
 		return out, nil
 	}
+	if err := errors.Join(out.withhold(w, past, next, from, to, price), out.follow(w, from, to, price)); err != nil {
+		return nil, err
+	}
 	if err := out.compare(w, review, judged); err != nil {
 		return nil, err
 	}
@@ -146,7 +157,7 @@ type walk struct {
 func pastOf(w *Workload, to time.Time) *tuning.Past {
 	past := &tuning.Past{
 		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live && w.MeasuredEvery() == 1, KeepsWindow: !w.Borrows(),
-		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(), Budget: w.Budget,
+		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(), Budget: w.Budget, Calendar: w.Calendar,
 	}
 	for r, trace := range w.Demand {
 		if len(trace.Values) > 0 && w.Requests[r] > 0 {

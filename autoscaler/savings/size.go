@@ -42,6 +42,8 @@ type Size struct {
 	MinReplicas, MaxReplicas int32
 	// Today and Resized are the judged days.
 	Today, Resized replay.Totals
+
+	workload *Workload // with that size
 }
 
 // resizing is the share of the cost that another request must save: it restarts all pods.
@@ -80,7 +82,7 @@ func SizeOf(w *Workload, p *Pod, from, to time.Time) (*Size, error) {
 	if len(requests) == 0 {
 		return nil, nil
 	}
-	return &Size{requests, best.Target(), best.MinReplicas, best.MaxReplicas, today.days[judgedOn], best.days[judgedOn]}, nil
+	return &Size{requests, best.Target(), best.MinReplicas, best.MaxReplicas, today.days[judgedOn], best.days[judgedOn], best.Workload}, nil
 }
 
 // The two periods of a trial.
@@ -176,8 +178,9 @@ func (p *Pod) memory(w *Workload) float64 {
 		wanted = min(wanted, limit-2*mib) // at the limit, the QoS class might change
 	}
 	switch wanted = mib * math.Ceil(max(wanted, own/2)/mib); {
+	case wanted <= p.MemoryPeak: // the limit leaves no room
 	case own == 0 || p.MemoryPeak == 0 || w.Utilization[schemas.Memory] > 0: // the request would move that target
-	case wanted > own && (p.Killed || p.MemoryPeak > own), wanted < (1-resizing)*own && wanted > p.MemoryPeak && p.NeverKilled:
+	case wanted > own && (p.Killed || p.MemoryPeak > own), wanted < (1-resizing)*own && p.NeverKilled:
 		return wanted
 	}
 	return 0

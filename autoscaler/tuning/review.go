@@ -261,7 +261,8 @@ func (r *Review) forecast() []*schemas.Forecast {
 			served = &means
 		}
 		period := schemas.StepsPerDay(s.Step)
-		course := hedge.NewCourse(served, period)
+		local, _, _ := p.Calendar.View(served, 0)
+		course := hedge.NewCourse(local, period)
 		// Floors use a forecast until the next one. Each band is tested as a whole.
 		horizon := network.PeakHorizon
 		if first := schemas.Bands(horizon)[0].Last; p.each()+replicas.Covered(p.lead()) < time.Duration(first)*s.Step {
@@ -273,13 +274,20 @@ func (r *Review) forecast() []*schemas.Forecast {
 			if steps <= 0 {
 				continue
 			}
-			past := served.Slice(0, steps)
+			measured := served.Slice(0, steps)
+			past, ahead, restore := p.Calendar.View(&measured, horizon)
+			if past.Len() > local.Len() { // in the hour that the clocks repeat
+				continue
+			}
 			if record == nil || at.Sub(r.start)%(recordEvery*p.each()) == 0 {
 				record = course.Record(past.Len(), horizon, p.Weights)
 			}
-			f, ok := forecast(course, &past, period, horizon, record, p.Weights)
+			f, ok := forecast(course, past, period, ahead, record, p.Weights)
 			if !ok {
 				continue
+			}
+			if restore != nil {
+				f = restore(f)
 			}
 			f.Resource, f.Peaks = resource, f.Values
 			out = append(out, f)

@@ -38,6 +38,9 @@ func (p *Past) targets(own, reached float64) []float64 {
 	w, config := &p.Workload, hpa.DefaultConfig()
 	capacity := w.Capacity[w.Load()]
 	stated := capacity.From == schemas.FromPolicy
+	if !stated && w.Load() == schemas.Custom {
+		return nil // the capacity is guessed from the target, so that it would rise with each new one
+	}
 	whole, shares, wanted := schemas.HighestTarget(own), []float64{1, 15. / 16}, 1
 	if stated {
 		whole, shares, wanted = capacity.Share, []float64{.9, .8, .75, .7, .6}, 3
@@ -51,6 +54,27 @@ func (p *Past) targets(own, reached float64) []float64 {
 		}
 	}
 	return out
+}
+
+// Withheld returns the highest target that a safety rule keeps from being tried if pods have reached so
+// many cores, or 0. Needed is the share of their request that pods must be seen to use first. It is 0 if
+// the target needs a stated capacity instead.
+func (p *Past) Withheld(reached float64) (target, needed float64) {
+	w, own, config := &p.Workload, p.own(), hpa.DefaultConfig()
+	if own.target == 0 || w.MemoryBlocks() {
+		return 0, 0
+	}
+	open := p.targets(own.target, math.Inf(1))
+	if len(open) > 0 && !slices.ContainsFunc(p.others(own, reached), func(s setting) bool { return s.target == open[0] }) {
+		if needed = open[0] * (1 + config.UpTolerance(w.Behavior)); p.guessed() {
+			needed = max(needed, p.capacity(w.Load()))
+		}
+		return open[0], needed
+	}
+	if most := cmp.Or(p.MaxTarget, schemas.DefaultMaxTarget); p.guessed() && own.target < most && !slices.Contains(open, most) {
+		return most, 0
+	}
+	return 0, 0
 }
 
 // reached returns the highest usage of a pod in the week before an end, or an earlier one that

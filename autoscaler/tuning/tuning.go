@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/forecast/network"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -115,6 +116,8 @@ type Past struct {
 	// KeepsWindow means that self-scaling cannot set the stabilization window and give it back. One
 	// that is safe only under floors is then never chosen.
 	KeepsWindow bool
+	// Calendar has the time zone and the events that forecasts take into account.
+	Calendar calendar.Calendar
 	// Before is the choice of the day before, or nil.
 	Before *schemas.Choice
 	// Weights are those of the network that forecasts.

@@ -192,6 +192,8 @@ func (c *component) doubt(requests schemas.Requests, step int64) string {
 		return fmt.Sprintf(`it seems to use %.0f bytes of memory: if the numbers are MiB, call the column "memory (MiB)"`, memory)
 	case memory > 0 && c.memoryRequest.newest() > 0 && c.memoryRequest.newest() < leastMemory:
 		return fmt.Sprintf("a pod seems to request %g bytes of memory: if these are MiB, write %[1]gMi", c.memoryRequest.newest())
+	case c.memoryPeak > 0 && c.peak() == 0:
+		return fmt.Sprintf(`its memory_peak of %.0f bytes is too low, and is left out: if the numbers are MiB, call the column "memory_peak (MiB)"`, c.memoryPeak)
 	case c.naming == byPod && len(c.name) == longestStem:
 		return "the names of its pods are cut off, so that all workloads that begin like this are added up: a column workload tells them apart"
 	case c.distances.longest > int64(oddGap/time.Second):

@@ -65,6 +65,11 @@ type component struct {
 	load, backlog        usage
 	loadTarget           levels
 	memoryPeak, oomKills float64 // the highest ones
+	memoryEach           float64 // the highest mean of the pods
+	watched              int64   // the newest time with a peak and a number of kills
+	loaded               bool    // a row has a load
+	// container is the one that all rows name, or several.
+	container string
 }
 
 // reading has what was measured of a component at one time.
@@ -168,8 +173,14 @@ func (c *component) keep(length int64) {
 	c.addUp()
 	now := &c.now
 	c.memoryPeak, c.oomKills = higher(c.memoryPeak, now.memoryPeak), higher(c.oomKills, now.oomKills)
-	if now.replicas == 0 { // what is asleep uses nothing
-		now.cpu, now.memory = orZero(now.cpu), orZero(now.memory)
+	if !math.IsNaN(now.memoryPeak + now.oomKills) {
+		c.watched = now.second
+	}
+	c.loaded = c.loaded || !math.IsNaN(now.load)
+	if now.replicas == 0 { // what is asleep uses nothing, and work would wake it
+		now.cpu, now.memory, now.load = orZero(now.cpu), orZero(now.memory), orZero(now.load)
+	} else {
+		c.memoryEach = higher(c.memoryEach, now.memory/now.replicas)
 	}
 	for bucket, last := c.covered(length); bucket <= last; bucket++ {
 		i := c.buckets.place(bucket)
@@ -250,6 +261,24 @@ func (l levels) newest() float64 {
 		return math.NaN()
 	}
 	return l[len(l)-1].value
+}
+
+// changed returns the first bucket after the last one with another value than the newest, or 0.
+func (l levels) changed() int64 {
+	for _, x := range slices.Backward(l) {
+		if math.Abs(x.value-l.newest()) > l.newest()/100 { // a mean over pods is not exact
+			return int64(x.last) + 1
+		}
+	}
+	return 0
+}
+
+// peak returns the highest memory of a single pod, or 0 if it is unknown or has a wrong unit.
+func (c *component) peak() float64 {
+	if c.memoryPeak < max(leastMemory, c.memoryEach/4) {
+		return 0
+	}
+	return max(c.memoryPeak, c.memoryEach)
 }
 
 // at returns the value of a bucket, or nil. It removes the levels before the
@@ -483,6 +512,9 @@ func (g *gatherer) file(requests schemas.Requests) *File {
 	for _, c := range g.order {
 		c.keep(g.bucket)
 		c.parts, c.round = nil, nil
+		if !c.loaded {
+			c.load = usage{}
+		}
 		c.cpu.average()
 		c.memory.average()
 		c.load.average()

@@ -52,6 +52,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -114,8 +115,12 @@ type Summary struct {
 	CPU, Load bool
 	// MemoryPeak is the highest memory of a single pod, 0 if it is unknown.
 	MemoryPeak float64
-	// Watched says that the file counts OOM kills, and Killed that there was one.
+	// Watched says that the file has peaks and counts OOM kills up to its end, and Killed that there was one.
 	Watched, Killed bool
+	// Container is the only one that the rows name, or "".
+	Container string
+	// Resized is the time since which the pods have these requests. It is zero if they never had others.
+	Resized time.Time
 }
 
 // Summaries returns the components, sorted.
@@ -123,7 +128,14 @@ func (f *File) Summaries() []Summary {
 	out := make([]Summary, len(f.components))
 	for i, c := range f.components {
 		last := c.buckets[len(c.buckets)-1]
-		out[i] = Summary{c.id, c.requests(f.requests), orZero(c.cpuLimit.newest()), time.Duration(last.at+last.end-last.first) * f.Step, c.cpu.count != nil, f.carries(c), c.memoryPeak, c.oomKills >= 0, c.oomKills > 0}
+		out[i] = Summary{
+			Component: c.id, Requests: c.requests(f.requests), CPULimit: orZero(c.cpuLimit.newest()), Known: time.Duration(last.at+last.end-last.first) * f.Step,
+			CPU: c.cpu.count != nil, Load: f.carries(c), Container: strings.TrimPrefix(c.container, several),
+			MemoryPeak: c.peak(), Watched: f.To.Sub(time.Unix(c.watched, 0)) <= f.Step+time.Hour, Killed: c.oomKills > 0,
+		}
+		if bucket := max(c.cpuRequest.changed(), c.memoryRequest.changed()); bucket > 0 {
+			out[i].Resized = minuteTime(bucket * int64(f.Step/time.Minute))
+		}
 	}
 	return out
 }

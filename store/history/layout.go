@@ -109,7 +109,7 @@ func columnOf(header string) column {
 // Words that it does not know may mean anything, such as a rate.
 func resource(words []string) (kind int, scale float64, ok bool) {
 	kind, scale = ignored, 1
-	request, limit := false, false
+	request, limit, peak := false, false, false
 	for _, w := range words {
 		switch w {
 		case "cpu", "cores", "core":
@@ -120,6 +120,8 @@ func resource(words []string) (kind int, scale float64, ok bool) {
 			request = true
 		case "limit", "limits":
 			limit = true
+		case "peak":
+			peak = true
 		case "usage", "used", "container", "working", "set", "total", "sum", "avg", "average", "mean", "bytes", "byte", "b":
 		case "m", "millicores", "millicore", "mcores", "millicpu", "mcpu":
 			scale = 1e-3
@@ -129,6 +131,9 @@ func resource(words []string) (kind int, scale float64, ok bool) {
 		default:
 			return ignored, 0, false
 		}
+	}
+	if peak {
+		return memoryPeakColumn, scale, kind == memoryColumn && !request && !limit
 	}
 	if limit {
 		return cpuLimitColumn, scale, kind == cpuColumn && !request

@@ -85,12 +85,25 @@ func (g *gatherer) partOf(c *component, r *row) (*part, error) {
 			p = &part{pod: pod, container: len(r.container) > 0}
 			c.parts[string(g.key)] = p
 			g.parts++
+			c.contains(string(r.container))
 		}
 	}
 	if g.parts > maxParts || len(c.round) > maxParts/4 {
 		return nil, r.errorf("pod", "the file must have at most %d pods and containers, and %d in one workload at a time, but has more", maxParts, maxParts/4)
 	}
 	return p, nil
+}
+
+// several is no name of a container.
+const several = "/"
+
+// contains notes that the pods have a container, whose name may be "".
+func (c *component) contains(container string) {
+	if c.container == "" {
+		c.container = container
+	} else if container != "" && container != c.container {
+		c.container = several
+	}
 }
 
 // joined appends names to a key of a map.
@@ -178,6 +191,7 @@ func (c *component) addUp() {
 		}
 	}
 	var pods, whole sum
+	peak := math.NaN()
 	for i := range c.round {
 		e := &c.round[i]
 		if e.pod != nil {
@@ -187,7 +201,7 @@ func (c *component) addUp() {
 		if pod := e.containers.or(&e.own); e.nameless {
 			whole = pod
 		} else {
-			c.memoryPeak, pod.memoryPeak = higher(c.memoryPeak, higher(pod.memory, pod.memoryPeak)), math.NaN()
+			peak = higher(peak, higher(pod.memory, pod.memoryPeak))
 			pods.add(&pod.quantities)
 		}
 	}
@@ -195,6 +209,7 @@ func (c *component) addUp() {
 		if math.IsNaN(pods.replicas) {
 			pods.replicas = n
 		}
+		pods.memoryPeak = higher(peak, whole.memoryPeak)
 		pods.cpuRequest /= n
 		pods.memoryRequest /= n
 		pods.cpuLimit /= n

@@ -178,7 +178,7 @@ func (s *Snapshot) scan(ctx context.Context, table *columnar.Schema, r Range, yi
 // range.
 func (s *Snapshot) Components(ctx context.Context, from, to time.Time) ([]schemas.ComponentID, error) {
 	var all []schemas.ComponentID
-	err := s.files(ctx, columnar.SamplesSchema, from, to, func(file *columnar.SamplesReader) error {
+	add := func(file *columnar.SamplesReader) error {
 		ids, err := file.Components()
 		if err != nil {
 			return err
@@ -188,8 +188,14 @@ func (s *Snapshot) Components(ctx context.Context, from, to time.Time) ([]schema
 		slices.SortFunc(all, schemas.ComponentID.Compare)
 		all = slices.Compact(all)
 		return nil
-	})
-	return all, err
+	}
+	// A component from a file may have nothing but a load.
+	for _, table := range []*columnar.Schema{columnar.SamplesSchema, columnar.MetricsSchema} {
+		if err := s.files(ctx, table, from, to, add); err != nil {
+			return all, err
+		}
+	}
+	return all, nil
 }
 
 // Window returns the newest n days of complete buckets that end at or before now.

@@ -2,7 +2,9 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
+	"strings"
 
 	"sigs.k8s.io/yaml"
 
@@ -31,4 +33,17 @@ func WriteAnswer(w io.Writer, form string, answer any) (bool, error) {
 		return true, err
 	}
 	return false, nil
+}
+
+// Warn writes the warnings among some notes to standard error, or all of them if the output has no place
+// for notes. It returns the others.
+func (c Console) Warn(notes []string, all bool) (others []string) {
+	for _, note := range notes {
+		if all || strings.HasPrefix(note, "Warning: ") {
+			fmt.Fprintln(c.Log, note)
+		} else {
+			others = append(others, note)
+		}
+	}
+	return others
 }

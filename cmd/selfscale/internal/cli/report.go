@@ -19,7 +19,7 @@ type UsageOptions struct {
 	History string
 	// File says what the file does not.
 	File history.Options
-	// HPA is a file with the autoscalers of the components in History, or "".
+	// HPA is a file with autoscalers and their workloads, or "".
 	HPA string
 	// Store is the folder or URL of a store with usage, or "".
 	Store string
@@ -43,6 +43,8 @@ type UsageOptions struct {
 	Triggers schemas.Triggers
 	// Load has the settings about the load of all workloads.
 	Load schemas.Settings
+	// Calendars and Zones are as in [RunOptions].
+	Calendars, Zones []string
 }
 
 // register adds the flags. The function that it returns checks them.
@@ -60,7 +62,7 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 	flags.StringVarP(&o.Selector, "selector", "l", "", "`labels` of the HorizontalPodAutoscalers, such as team=shop")
 	flags.StringVar(&o.History, "history", "", "`file` with the usage, instead of a cluster's")
 	registerFile(flags, &o.File)
-	flags.StringVar(&o.HPA, "hpa", "", "`file` with the HorizontalPodAutoscalers of the components in --history, in YAML or JSON")
+	flags.StringVar(&o.HPA, "hpa", "", "`file` with your HPAs or ScaledObjects and, for patches, their workloads, in YAML or JSON; it replaces the autoscalers of a cluster or a store")
 	flags.StringVar(&o.Store, "store", "", "folder or URL of the store of an installation, to read the usage that it has measured")
 	flags.IntVar(&o.Days, "days", 14, "days of usage to read; the first week is only learned from")
 	flags.BoolVar(&o.Anew, "anew", false, "read all days again; the days that an earlier report has read are otherwise kept in the user's cache folder")
@@ -69,7 +71,9 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 	flags.Int32Var(&cpuPercent, "cpu-percent", 0, "target CPU utilization of that HPA, in percent of the request (default 70)")
 	flags.DurationVar(&leadTime, "lead-time", 0, "time that their pods need from creation to Ready (default 2m)")
 	capacity := flags.Int32("peak-percent", 0, "capacity of a pod: the highest CPU usage at which it serves well, in percent of its request (default: from its HPA's target and its limit)")
-	checkLoad := o.registerLoad(cmd)
+	checkLoad := registerLoad(cmd, &o.Triggers, &o.Load, "load", "loadPerPod", "maxWait", "metricKind")
+	flags.Lookup("load").Usage += ", for the workloads that scale on a queue; it may have $namespace and $workload"
+	registerCalendars(flags, &o.Calendars, &o.Zones)
 	return func() error {
 		server := o.Prometheus.Server
 		switch {
@@ -79,13 +83,18 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 			return usagef(cmd, "--store must not be given together with --history or --prometheus: the usage is in one place")
 		case server != "" && !strings.Contains(server, "://") && strings.Count(server, "/") != 1:
 			return usagef(cmd, "--prometheus must be a URL such as http://prometheus.example.org:9090, or a Service as namespace/name, but is %q", server)
-		case o.HPA != "" && o.History == "":
-			return usagef(cmd, "--hpa must be given together with --history: a cluster and a store know their autoscalers")
+		case o.HPA != "" && o.Selector != "":
+			return usagef(cmd, "--hpa and --selector must not be given together: the file selects the autoscalers")
+		case o.Triggers != schemas.Triggers{} && o.History == "":
+			return usagef(cmd, "--load-target and --queue-target must be given together with --history: a cluster and a store know their autoscalers")
+		case flags.Changed("load") && o.Store != "":
+			return usagef(cmd, "--load must not be given together with --store: it is a query of Prometheus")
 		case all && len(o.Namespaces) > 0:
 			return usagef(cmd, "--namespace and --all-namespaces must not be given together")
 		case o.Days < minReportDays || o.Days > maxReportDays:
 			return usagef(cmd, "--days must be from %d to %d, but is %d", minReportDays, maxReportDays, o.Days)
 		}
+		o.Zones = withFileZone(o.Zones, o.File.Zone)
 		a := &o.Autoscaler
 		if flags.Changed("min") {
 			a.MinReplicas = &least
@@ -140,12 +149,14 @@ func newReport(run Func[ReportOptions], console Console) *cobra.Command {
 		Short: "Show what self-scaling would have saved your own services",
 		Long: `report replays the last days of your own workloads minute by minute: with the
 HorizontalPodAutoscaler as it is, with the floors that self-scaling would have set
-under it, and with the target utilization that it advises as well. It prints the number of
-bad minutes, and what the pods cost. It only reads. It needs no
-installation and changes nothing.
+under it, and with the changes that it recommends. It prints the number of bad minutes,
+and what the pods cost. It only reads. It needs no installation and changes nothing.
 
-The first week of the usage is only learned from. Each later day is judged with what the
-week before it had shown, so that no setting is judged by the days that it comes from.
+The first week of the usage is only learned from. The floors of each later day come from
+the week before it.
+
+--write makes each patch from the object that it changes. With a file of usage, pass your
+autoscalers and their workloads with --hpa, such as the output of "helm template".
 
 A minute is bad if the Ready pods serve less than the demand, or if work waits too long.
 Without prices, the cost is in replica-hours: the hours of all pods together.
@@ -192,11 +203,11 @@ Without prices, the cost is in replica-hours: the hours of all pods together.
 	flags := cmd.Flags()
 	registerOutput(cmd, &o.Output, reportForms)
 	flags.StringVar(&o.Out, "out", "", "`file` for a page with charts, to open in a browser and to pass on, such as report.html")
-	flags.StringVar(&o.Write, "write", "", "`folder` for the advice as ScalingPolicies, and as patches for the HPAs and for the sizes of pods")
+	flags.StringVar(&o.Write, "write", "", "`folder` for the recommendations as ScalingPolicies, and as patches for the HPAs and for the sizes of pods")
 	flags.Float64Var(&o.Prices.CoreHour, "price-core-hour", 0, "`price` of a CPU core for an hour, in any currency")
 	flags.Float64Var(&o.Prices.GiBHour, "price-gib-hour", 0, "`price` of a GiB of memory for an hour")
 	flags.Float64Var(&o.Prices.GPUHour, "price-gpu-hour", 0, "`price` of a GPU for an hour")
-	flags.Float64Var(&o.GPUs, "gpu-request", 0, "`number` of GPUs that a pod of a file or of a store requests")
+	flags.Float64Var(&o.GPUs, "gpu-request", 0, "`number` of GPUs that a pod requests, if the source does not know it or the pod has a part of one")
 	registerProtection(cmd, &o.Protection)
 	return cmd
 }
@@ -222,6 +233,12 @@ func refused(cmd *cobra.Command, s *schemas.Settings, flag func(schemas.Setting)
 		flags[setting.Name] = flag(setting)
 	}
 	s.Check(func(name, message string) {
+		if flags[name] == "min" { // a policy has no minReplicas of 0, but the autoscaler that --min describes may
+			if *s.MinReplicas == 0 {
+				return
+			}
+			message = strings.Replace(message, "from 1 ", "from 0 ", 1)
+		}
 		if err == nil {
 			err = usagef(cmd, "--%s %s", flags[name], message)
 		}

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +25,9 @@ type RunOptions struct {
 	// Calendars and Zones are the calendars and time zones of services, in the form of
 	// package forecast/calendar.
 	Calendars, Zones []string
+	// Triggers and Load describe the column load, as in [UsageOptions].
+	Triggers schemas.Triggers
+	Load     schemas.Settings
 	// HPA is a file with the user's autoscalers, or "".
 	HPA    string
 	Output string // TableOutput, CSVOutput or JSONOutput
@@ -46,7 +51,7 @@ func newRun(run Func[RunOptions], console Console) *cobra.Command {
 and a plan: the floor (minReplicas) of each component for the next 24 hours, in
 plan.csv. It neither needs nor changes a cluster.
 
---hpa names a file with your HorizontalPodAutoscalers. The plan then has their bounds and
+--hpa names a file with your HPAs and ScaledObjects. The plan then has their bounds and
 targets, and for each change of a floor the command that patches the HPA. Run a command at
 its time, not before: a floor is right for its own hours only. The last one gives your own
 minReplicas back. An installation does all that by itself, with newer forecasts.
@@ -85,9 +90,11 @@ exits with code 65.`,
 	flags.StringVar(&o.History, "history", "", "file with the usage (required)")
 	registerFile(flags, &o.File)
 	flags.StringVar(&o.Out, "out", "", "folder to write; an earlier result in it is replaced (required)")
-	flags.StringVar(&o.HPA, "hpa", "", "`file` with your HorizontalPodAutoscalers, in YAML or JSON")
+	flags.StringVar(&o.HPA, "hpa", "", "`file` with your HPAs and ScaledObjects, in YAML or JSON")
 	registerOutput(cmd, &o.Output, runForms)
 	registerSettings(flags, &settings, runFlag)
+	flags.Lookup("memory-percent").DefValue = "0" // without it, memory plays no part
+	checkLoad := registerLoad(cmd, &o.Triggers, &o.Load, "loadPerPod", "metricKind")
 	flags.StringVar(&o.Profile, "profile", "default", "profile: default, classic or a YAML file")
 	registerCalendars(flags, &o.Calendars, &o.Zones)
 	flags.StringVar(&now, "now", "", "instant to decide for, RFC 3339 (default: the end of the history)")
@@ -100,9 +107,10 @@ exits with code 65.`,
 		if err := checkOutput(cmd, o.Output, runForms); err != nil {
 			return err
 		}
-		if err := checkSettings(cmd, &settings, runFlag); err != nil {
+		if err := cmp.Or(checkSettings(cmd, &settings, runFlag), checkLoad()); err != nil {
 			return err
 		}
+		o.Zones = withFileZone(o.Zones, o.File.Zone)
 		settings.Overlay(&o.Policy)
 		if o.Policy.MaxReplicas < o.Policy.MinReplicas {
 			return usagef(cmd, "--max must be from --min (%d) to %d, but is %d", o.Policy.MinReplicas, schemas.MaxReplicas, o.Policy.MaxReplicas)
@@ -160,7 +168,16 @@ func checkSettings(cmd *cobra.Command, s *schemas.Settings, flag func(schemas.Se
 // forecast/calendar.
 func registerCalendars(flags *pflag.FlagSet, calendars, zones *[]string) {
 	flags.StringArrayVar(calendars, "calendar", nil, "iCalendar `file`, or folder of such, in the form [SERVICE=][holidays:|events:]PATH; may be given several times")
-	flags.StringArrayVar(zones, "timezone", nil, "time `zone` of the users, in the form [SERVICE=]ZONE; may be given several times (default UTC)")
+	flags.StringArrayVar(zones, "timezone", nil, "time `zone` of the users, in the form [SERVICE=]ZONE; may be given several times; --file-timezone replaces the default (default UTC)")
+}
+
+// withFileZone adds the time zone of a file, which may be nil, to those of --timezone if they have none
+// for all services. People who export local times mostly have their users there.
+func withFileZone(zones []string, file *time.Location) []string {
+	if file == nil || !strings.Contains(file.String(), "/") || slices.ContainsFunc(zones, func(z string) bool { return !strings.Contains(z, "=") }) {
+		return zones
+	}
+	return append(zones, file.String())
 }
 
 // parseTime reads the value of a flag; "" gives the zero time.

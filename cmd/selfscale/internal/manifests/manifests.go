@@ -1,8 +1,10 @@
-// Package manifests finds the autoscalers of a file of usage in the file that --hpa names.
+// Package manifests reads the file that --hpa names, finds the autoscalers and workloads of a file of
+// usage in it, and makes patches from them.
 package manifests
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -10,21 +12,31 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/history"
 )
 
+// Export is the command that writes a file with all that a report needs.
+const Export = "kubectl get hpa,deployments,statefulsets -A -o yaml"
+
 // File is a file with autoscalers. Nil has none.
 type File struct {
-	all     *cluster.Autoscalers
-	skipped []error
-	// MetricKind is that of a policy.
-	MetricKind string
+	All     *cluster.Autoscalers
+	Skipped []error
+
+	// metricKind is that of a policy. loadTarget says which of several metrics the column load is, unless
+	// the usage says so.
+	metricKind string
+	loadTarget float64
+	workloads  map[cluster.Ref]*Object // without their API version
+	written    map[*unstructured.Unstructured]map[string]any
 }
 
-// Read reads a file. Without a name, it returns nil.
-func Read(name string) (*File, error) {
+// Read reads a file. Without a name, it returns nil. Namespace is that of objects without one, or "".
+func Read(name, namespace string) (*File, error) {
 	if name == "" {
 		return nil, nil
 	}
@@ -33,16 +45,65 @@ func Read(name string) (*File, error) {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "--hpa: %w", err)
 	}
 	defer in.Close()
-	all, skipped, err := cluster.ReadManifests(in)
+	f := &File{All: cluster.NewAutoscalers(), workloads: map[cluster.Ref]*Object{}, written: map[*unstructured.Unstructured]map[string]any{}}
+	f.Skipped, err = cluster.ReadObjects(in, func(o *unstructured.Unstructured) error {
+		if o.Object != nil && o.GetNamespace() == "" {
+			o.SetNamespace(namespace)
+		}
+		if _, scales := at(o.Object, "/spec/scaleTargetRef"); scales {
+			f.written[o] = o.DeepCopy().Object
+		}
+		workload, err := NewWorkload(o)
+		if workload != nil {
+			f.workloads[cluster.Ref{Namespace: o.GetNamespace(), Kind: o.GetKind(), Name: o.GetName()}] = workload
+		}
+		return cmp.Or(err, f.All.Admit(o))
+	})
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", name, err)
-	case len(all.Targets()) > 0:
-		return &File{all: all, skipped: skipped}, nil
-	case len(skipped) > 0:
-		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: %w", name, skipped[0])
+	case len(f.All.Targets()) > 0:
+		return f, nil
+	case len(f.Skipped) > 0:
+		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: %w", name, f.Skipped[0])
 	}
-	return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: must have HorizontalPodAutoscalers, but has none: write it with \"kubectl get hpa -A -o yaml\"", name)
+	return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: must have HorizontalPodAutoscalers, but has none: write it with %q", name, Export)
+}
+
+// ReadUsage reads the file of usage that goes with the autoscalers, or with flags that describe them.
+func (f *File) ReadUsage(ctx context.Context, name string, options history.Options, flags schemas.Triggers, stated schemas.Settings) (*history.File, error) {
+	if f != nil {
+		f.metricKind, f.loadTarget = *cmp.Or(stated.MetricKind, new(string)), flags.Target
+	}
+	options.Load = f != nil || flags != schemas.Triggers{} || stated.LoadPerPod != nil
+	file, err := history.Read(ctx, name, options)
+	if err == nil && flags != (schemas.Triggers{}) && !slices.ContainsFunc(file.Summaries(), func(s history.Summary) bool { return s.Load }) {
+		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: --load-target and --queue-target need a column called load, but there is none: rename the column with the requests or the work that arrives", file.Name)
+	}
+	return file, err
+}
+
+// Workload returns the manifest of a workload, or nil.
+func (f *File) Workload(ref cluster.Ref) *Object {
+	if f == nil {
+		return nil
+	}
+	return cmp.Or(f.workloads[cluster.Ref{Namespace: ref.Namespace, Kind: ref.Kind, Name: ref.Name}], f.workloads[cluster.Ref{Kind: ref.Kind, Name: ref.Name}])
+}
+
+// Autoscaler returns the object of an autoscaler, which need not be from the file, or nil if there is none.
+func (f *File) Autoscaler(d *cluster.Description) *Object {
+	if d.Object == nil {
+		return nil
+	}
+	out := &Object{Unstructured: d.Object.DeepCopy()}
+	if f != nil {
+		out.written = f.written[d.Object]
+	}
+	if _, set := at(out.Object, "/spec/minReplicas"); !set && d.Kind != "ScaledObject" {
+		_ = unstructured.SetNestedField(out.Object, int64(1), "spec", "minReplicas") // an autoscaler has a spec
+	}
+	return out
 }
 
 // Autoscaler is that of a component.
@@ -50,6 +111,23 @@ type Autoscaler struct {
 	*cluster.Description
 	// Workload has the namespace of the component if the manifest has none.
 	Workload cluster.Ref
+	// Unit is the target of the one among several metrics that the column load is, and otherwise 1.
+	Unit float64
+}
+
+// choose decides which of several loads a file has, by the target that comes with it.
+func (a *Autoscaler) choose(target float64) {
+	same := slices.DeleteFunc(slices.Clone(a.Loads), func(l cluster.LoadTarget) bool { return l.Target != target })
+	switch {
+	case len(same) == 1:
+		a.Loads, a.Triggers.Target, a.Unit = same, target, target
+	case target != 1: // which is the largest of them in pods, as an installation stores it
+		var all []string
+		for _, l := range a.Loads {
+			all = append(all, fmt.Sprintf("%s at %g", cluster.Printable(l.Name), l.Target))
+		}
+		a.Conflict = cmp.Or(a.Conflict, fmt.Sprintf("it scales on %s: say which metric the column load is, by its target in a column load_target or in --load-target", strings.Join(all, " and ")))
+	}
 }
 
 // Match returns the autoscaler of each component that has one. Notes name all others, and the
@@ -59,7 +137,7 @@ func (f *File) Match(components []history.Summary) (found map[schemas.ComponentI
 		return nil, nil
 	}
 	byName := map[string][]cluster.Ref{}
-	for _, t := range f.all.Targets() {
+	for _, t := range f.All.Targets() {
 		name := strings.ToLower(t.Name)
 		byName[name] = append(byName[name], t)
 		if len(name) > cut {
@@ -91,9 +169,18 @@ func (f *File) Match(components []history.Summary) (found map[schemas.ComponentI
 			list("Without an HPA, because it fits several components", id.String())
 			continue
 		}
-		a := &Autoscaler{f.all.DescribeAs(targets[0], c.Requests, f.MetricKind), placed(targets[0], id)}
+		a := &Autoscaler{f.All.DescribeAs(targets[0], c.Requests, f.metricKind), placed(targets[0], id), 1}
 		a.CPULimit, found[id] = c.CPULimit, a
-		if a.Container != "" {
+		if len(a.Loads) > 1 && c.Load {
+			a.choose(cmp.Or(c.Requests[schemas.Custom], f.loadTarget))
+		}
+		if a.Unit != 1 {
+			list("Only the metric of the column load is simulated, and not the others of the HPA", fmt.Sprintf("%s (%s)", id, cluster.Printable(a.Loads[0].Name)))
+		}
+		if a.Object == nil {
+			list("Warning: there are no commands or patches for an HPA that KEDA has made, because it does not show scaling to zero. Add its ScaledObject to --hpa", id.String())
+		}
+		if a.Container != "" && a.Container != c.Container {
 			list("The target is for one container, so that usage and requests must be of that alone (--file-label container=NAME)", fmt.Sprintf("%s (%s)", id, cluster.Printable(a.Container)))
 		}
 		if left := a.Left; left != "" || a.Triggers != nil && !c.Load {
@@ -103,13 +190,13 @@ func (f *File) Match(components []history.Summary) (found map[schemas.ComponentI
 			list("An operator takes changes to the HPA back", fmt.Sprintf("%s (%s)", id, a.Keeper))
 		}
 	}
-	for _, t := range f.all.Targets() {
+	for _, t := range f.All.Targets() {
 		if !used[t] {
 			list("HPAs without usage", path.Join(t.Namespace, f.name(t)))
 		}
 	}
-	for _, err := range f.skipped {
-		notes = append(notes, fmt.Sprintf("Left out of --hpa: %v.", err))
+	for _, err := range f.Skipped {
+		notes = append(notes, fmt.Sprintf("Warning: left out of --hpa: %v.", err))
 	}
 	for _, heading := range slices.Sorted(maps.Keys(lists)) {
 		notes = append(notes, heading+": "+strings.Join(lists[heading], ", ")+".")
@@ -117,7 +204,7 @@ func (f *File) Match(components []history.Summary) (found map[schemas.ComponentI
 	return found, notes
 }
 
-func (f *File) name(t cluster.Ref) string { return f.all.Describe(t, nil).Name }
+func (f *File) name(t cluster.Ref) string { return f.All.Describe(t, nil).Name }
 
 // cut is the number of characters of a workload's name that those of its pods have at most.
 const cut = 58

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
@@ -56,7 +55,7 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 	if err := o.Policy.Validate(); err != nil {
 		return err
 	}
-	hpas, err := manifests.Read(o.HPA)
+	hpas, err := manifests.Read(o.HPA, "")
 	if err != nil {
 		return err
 	}
@@ -65,7 +64,7 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 		return err
 	}
 	reading := c.Progress.Stage("reading "+o.History, 0)
-	file, err := history.Read(ctx, o.History, o.File)
+	file, err := hpas.ReadUsage(ctx, o.History, o.File, o.Triggers, o.Load)
 	reading.Done()
 	if err != nil {
 		return err
@@ -74,7 +73,7 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 	if err != nil {
 		return err
 	}
-	catalog, notes := newAutoscalers(hpas, file.Summaries(), o.Policy)
+	catalog, notes := newAutoscalers(hpas, file, &o)
 	notes = slices.Concat(file.Notes, notes)
 	for _, w := range slices.Concat(file.Warnings, calendars.Warnings()) {
 		notes = append(notes, "Warning: "+w)
@@ -95,7 +94,7 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 	table := samples.Options{Step: file.Step}
 	pipelines, err := embedded.New(embedded.Config{
 		Store:     artifact.New(bucket, artifact.Options{}),
-		Collector: embedded.Always(collector.New(file, collector.Options{Step: file.Step, Backfill: samples.DefaultRetention})),
+		Collector: embedded.Always(collector.New(catalog, collector.Options{Step: file.Step, Backfill: samples.DefaultRetention})),
 		Trainer:   trainer.Config{Options: train.DefaultOptions(), Calendars: calendars},
 		Inference: inference.New(inference.Config{
 			Framework: autoscaler.Only(profile, binder, calendarview.New(calendars)),
@@ -136,9 +135,7 @@ func Run(ctx context.Context, o cli.RunOptions, c cli.Console, version string) e
 	if err := out.Commit(); err != nil {
 		return err
 	}
-	if o.Output == cli.CSVOutput || o.Output == cli.JSONOutput { // they are for programs
-		fmt.Fprintln(c.Log, strings.Join(notes, "\n"))
-	}
+	notes = c.Warn(notes, o.Output != cli.TableOutput)
 	switch o.Output {
 	case cli.CSVOutput:
 		return writePlan(c.Out, plan)

@@ -24,14 +24,16 @@ type Change struct {
 }
 
 // floors returns the floors of the next day after a decision, the present one first. There are
-// none if the decision has no forecast.
+// none if the decision has no forecast, or if an installation would not write them.
 func floors(r *runtime.Result) []int32 {
-	if !r.Decision.Reason.UsesForecast() {
+	if !r.Decision.Reason.UsesForecast() || r.Candidate.Target.Hindrance() != "" {
 		return nil
 	}
 	const steps = int(24*time.Hour/schemas.DefaultStep) - 1
 	o := replicas.NewOutlook(r.Decision, schemas.DefaultStep, steps)
-	for _, f := range r.Forecasts {
+	o.Idle = map[schemas.Resource]float64{}
+	for resource, f := range r.Forecasts {
+		o.Idle[resource] = replicas.Idle(r.Candidate.Series[resource])
 		o.Add(f)
 	}
 	return append([]int32{r.Decision.MinReplicas}, o.Floors()...)

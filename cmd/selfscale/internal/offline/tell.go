@@ -98,7 +98,7 @@ func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Resu
 		}
 	}
 	if n := count[schemas.NoRequests]; n > 0 {
-		fmt.Fprintf(&text, "%s without requests: --cpu-request 250m or --memory-request 128Mi says what their pods request\n", counted(n, "component"))
+		fmt.Fprintf(&text, "%s without requests: --cpu-request 250m says what their pods request. Memory gets a floor only with a target, such as --memory-percent 70, and a request\n", counted(n, "component"))
 	}
 	for _, note := range notes {
 		fmt.Fprintln(&text, note)
@@ -113,7 +113,7 @@ func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Resu
 		}
 		fmt.Fprintf(&text, "; forecasts, decisions and the store are in %s\n", out)
 		if !patches {
-			text.WriteString("  kubectl get hpa -A -o yaml > hpa.yaml   # then add --hpa hpa.yaml, for your own bounds and targets, and for patches\n")
+			text.WriteString("  kubectl get hpa -A -o yaml > hpa.yaml   # with KEDA: hpa,scaledobjects; then add --hpa hpa.yaml, for your own bounds and targets, and for patches\n")
 		}
 		fmt.Fprintf(&text, "  selfscale forecast --store %s\n", output.Word(out+"/"+StoreDir))
 	}

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 )
 
 const (
@@ -19,16 +21,17 @@ func (w *Workload) misses() bool { return w.Match != nil && *w.Match < fits }
 
 // verdict returns the advice with its warning.
 func (w *Workload) verdict() string {
-	if w.misses() {
-		return fmt.Sprintf("%s (doubtful: the replay matches %d %%)", w.Advice.Text, *w.Match)
-	}
-	if w.AtLeast && w.Advice.SelfScaling {
-		return w.Advice.Text + " (it costs at least that)"
-	}
+	text := w.Advice.Text
 	if w.Size != nil {
-		return strings.Replace(w.Advice.Text, "leave it", "no floors", 1) + "; resize it, see below"
+		text = strings.NewReplacer("leave it for now", "no floors", "leave it", "no floors").Replace(text) + "; resize it, see below"
 	}
-	return w.Advice.Text
+	switch {
+	case w.misses():
+		return fmt.Sprintf("%s (doubtful: the replay matches %d %%)", text, *w.Match)
+	case w.AtLeast && w.Advice.SelfScaling:
+		return text + " (it costs at least that)"
+	}
+	return text
 }
 
 // bargains returns a line for the restless workloads and one for the calm ones, which gain different
@@ -46,9 +49,37 @@ func (r *Report) bargains() string {
 		if n == 0 {
 			return ""
 		}
-		out += fmt.Sprintf("  %s: %s.\n", counted(n, kind+" workload", kind+" workloads"), part.compared(&part.Total.Advised))
+		out += fmt.Sprintf("  %s: %s.\n", counted(n, kind+" workload", kind+" workloads"), part.compared(&part.Total.Recommended))
 	}
 	return out
+}
+
+// withheld returns the notes on savings that a safety rule holds back.
+func (r *Report) withheld() (notes []string) {
+	for i := range r.Workloads {
+		for _, text := range r.Workloads[i].Withheld {
+			notes = append(notes, fmt.Sprintf("Withheld for %s: %s.", r.Workloads[i].of.label(), text))
+		}
+	}
+	if len(notes) > maxRows {
+		notes = append(notes[:maxRows], fmt.Sprintf("%d more savings are withheld; -o json has all of them.", len(notes)-maxRows))
+	}
+	return notes
+}
+
+// unpatched returns a note on the recommendations that can have no patch, if there are any.
+func (r *Report) unpatched() []string {
+	var names []string
+	for i := range r.Workloads {
+		if _, whole := r.Workloads[i].patches(); !whole {
+			names = append(names, r.Workloads[i].of.label())
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("--write has no patch for a change to %s. A patch needs the object that it changes, and no operator may own that. "+
+		"Pass the autoscaler and its workload with --hpa, such as the output of %q.", someOf(names), manifests.Export)}
 }
 
 // caveats returns the notes on the capacities that were taken, and on replays that miss.
@@ -87,7 +118,7 @@ func (r *Report) caveats() []string {
 		notes = append(notes, fmt.Sprintf("The usage of %s is not measured each minute, so the replay has no live floors.", someOf(coarse)))
 	}
 	if len(missed) > 0 {
-		notes = append(notes, fmt.Sprintf("The replay misses the real pods of %s. Requests or autoscaler may have changed, or something else sets the replicas.", someOf(missed)))
+		notes = append(notes, fmt.Sprintf("Warning: the replay misses the real pods of %s. Requests or autoscaler may have changed, or something else sets the replicas.", someOf(missed)))
 	}
 	return notes
 }

@@ -12,13 +12,16 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
 	"github.com/self-scaling/self-scaling/controller/cluster/slim"
@@ -26,16 +29,22 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// fromCluster reads the usage of a cluster from Prometheus. The autoscalers come from the API
-// server or, if that is not possible, from Prometheus as well.
-func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now time.Time) (*input, error) {
+// fromCluster reads the usage of a cluster from Prometheus. The autoscalers come from the file of --hpa,
+// or else from the API server or, if that is not possible, from Prometheus as well.
+func fromCluster(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c cli.Console, now time.Time) (*input, error) {
 	scope := cluster.Scope{Namespaces: o.Namespaces}
 	in := &input{To: now.UTC().Truncate(day)}
 	in.From = in.To.Add(-time.Duration(o.Days) * day)
 	looking := c.Progress.Stage("looking for autoscalers", 0)
 	defer looking.Done()
-	found, refused := in.workloadsOf(ctx, o, &scope)
-	if refused != nil && o.Selector != "" {
+	var found *scaled
+	var refused error
+	if hpas != nil {
+		found, refused = in.described(hpas.All, hpas.Skipped, o.Namespaces)
+	} else {
+		found, refused = in.workloadsOf(ctx, o, &scope)
+	}
+	if refused != nil && (o.Selector != "" || hpas != nil) {
 		return nil, refused
 	}
 	server, origin, err := connect(ctx, o)
@@ -55,16 +64,21 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 		return nil, err
 	}
 	if refused != nil {
-		if found, err = in.described(ctx, source, now); err != nil {
+		scalers, skipped, err := source.Scalers(ctx, now)
+		if err == nil {
+			found, err = in.described(scalers, skipped, nil)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("%w (and the autoscalers cannot be read from the API server: %w)", err, refused)
 		}
+		found.partial = true
 		in.Notes = append(in.Notes, fmt.Sprintf("The autoscalers are those that kube-state-metrics describes, without their behavior, because the API server could not be asked: %v.", refused),
-			"It does not show a VerticalPodAutoscaler, a canary or a paused ScaledObject. Such a workload would get no floors, and selfscale doctor names it.")
+			"It does not show a VerticalPodAutoscaler, a canary or a paused ScaledObject. Such a workload would get no floors, and selfscale doctor names it. --hpa takes your manifests instead.")
 	}
 	if len(in.Workloads) == 0 {
 		return nil, schemas.Errorf(schemas.CodeNotFound, "there is no workload with a HorizontalPodAutoscaler in %s", cmp.Or(strings.Join(o.Namespaces, ", "), "the cluster"))
 	}
-	if err := found.complete(ctx, source, now, *cmp.Or(o.Load.MetricKind, new(string))); err != nil {
+	if err := found.complete(ctx, source, now, hpas, *cmp.Or(o.Load.MetricKind, new(string))); err != nil {
 		return nil, err
 	}
 	if err := in.state(o.Load); err != nil {
@@ -83,7 +97,7 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 	if err := in.trim(ctx, source); err != nil {
 		return nil, err
 	}
-	in.measure(ctx, source, o.Anew)
+	in.measure(ctx, source, now)
 	in.explain(o.Days)
 	return in, nil
 }
@@ -92,15 +106,16 @@ func fromCluster(ctx context.Context, o *cli.UsageOptions, c cli.Console, now ti
 type scaled struct {
 	scalers   *cluster.Autoscalers
 	workloads map[cluster.Ref]*workload
-	// unordered says that the order of an autoscaler's metrics is not known.
-	unordered bool
+	// partial says that kube-state-metrics describes the autoscalers.
+	partial bool
 }
 
-// scaledBy gives a workload its autoscaler.
-func (w *workload) scaledBy(d *cluster.Description) {
+// scaledBy gives a workload its autoscaler, and its manifest if the file, which may be nil, has it.
+func (w *workload) scaledBy(d *cluster.Description, hpas *manifests.File) {
+	w.autoscaler, w.object = hpas.Autoscaler(d), cmp.Or(w.object, hpas.Workload(w.ref))
 	w.triggered(&d.Setup)
 	w.scaler, w.Autoscaler, w.MaxReplicas = d, d.Kind+"/"+d.Name, d.MaxReplicas
-	w.Targets, w.Container, w.CPUField, w.Left = d.Utilization, d.Container, d.CPUField, cmp.Or(w.Left, d.Left)
+	w.Targets, w.Container, w.Left = d.Utilization, d.Container, cmp.Or(w.Left, d.Conflict, withFlags.Replace(d.Left))
 	var err error
 	if w.Behavior, err = replay.ParseBehavior(d.Behavior, hpa.DefaultConfig()); err != nil {
 		w.Left = err.Error()
@@ -132,7 +147,7 @@ func (s *scaled) names() *cluster.Names {
 
 // complete describes the workloads. It asks Prometheus for requests that the API server has not
 // told, such as those of a LimitRange or of one container.
-func (s *scaled) complete(ctx context.Context, source *prometheus.Source, now time.Time, metricKind string) (err error) {
+func (s *scaled) complete(ctx context.Context, source *prometheus.Source, now time.Time, hpas *manifests.File, metricKind string) (err error) {
 	var sizes map[schemas.ComponentID]prometheus.Size
 	lacking := false
 	for ref, w := range s.workloads {
@@ -150,8 +165,9 @@ func (s *scaled) complete(ctx context.Context, source *prometheus.Source, now ti
 			w.Requests[r] = cmp.Or(w.Requests[r], v)
 		}
 		w.ref, w.CPULimit = ref, cmp.Or(w.CPULimit, sizes[w.ID].CPULimit)
-		if w.scaledBy(s.scalers.DescribeAs(ref, w.Requests, metricKind)); s.unordered && len(w.Targets) > 1 {
-			w.CPUField = ""
+		w.scaledBy(s.scalers.DescribeAs(ref, w.Requests, metricKind), hpas)
+		if w.autoscaler != nil {
+			w.autoscaler.Partial = s.partial
 		}
 	}
 	return err
@@ -245,10 +261,11 @@ func (in *input) workloadsOf(ctx context.Context, o *cli.UsageOptions, scope *cl
 		if !slices.ContainsFunc(x.Owner.Users, func(a *cluster.Autoscaler) bool { return selected == nil || selected[x.ID.Namespace+"/"+a.String()] }) {
 			continue
 		}
-		w := &workload{ID: x.ID, Namespace: x.ID.Namespace, Name: x.Target.Name, Requests: maps.Clone(x.Requests), CPULimit: x.Limits[schemas.CPU], LeadTime: x.LeadTime}
+		w := &workload{ID: x.ID, Namespace: x.ID.Namespace, Name: x.Target.Name, Requests: maps.Clone(x.Requests), CPULimit: x.Limits[schemas.CPU], LeadTime: x.LeadTime, named: true}
 		w.Left = x.Target.Hindrance() // an installation would set no floor
 		in.Workloads, out.workloads[x.Ref()] = append(in.Workloads, w), w
 	}
+	out.readObjects(ctx, client, scope.Namespaces)
 	if without != nil {
 		in.Notes = append(in.Notes, "Without an HPA, and so not replayed: "+strings.Join(without, ", ")+".")
 	}
@@ -276,41 +293,65 @@ func labelled(ctx context.Context, client *cluster.Client, selector string, name
 		return nil, nil
 	}
 	out := map[string]bool{}
-	if len(namespaces) == 0 {
-		namespaces = []string{metav1.NamespaceAll}
-	}
-	for _, ns := range namespaces {
-		for _, resource := range []schema.GroupVersionResource{cluster.HPAResource, cluster.ScaledObjectResource} {
-			for next := ""; ; {
-				page, err := client.Objects(ctx, resource, ns, metav1.ListOptions{LabelSelector: selector, Limit: cluster.PageSize, Continue: next})
-				if apierrors.IsNotFound(err) {
-					break // a cluster without KEDA
-				}
-				if err != nil {
-					return nil, cluster.Error("list "+resource.Resource, err)
-				}
-				for i := range page.Items {
-					x := cluster.Autoscaler{Resource: resource, Object: &page.Items[i]}
-					out[x.Object.GetNamespace()+"/"+x.String()] = true
-				}
-				if next = page.GetContinue(); next == "" {
-					break
-				}
-			}
+	for _, resource := range []schema.GroupVersionResource{cluster.HPAResource, cluster.ScaledObjectResource} {
+		err := each(ctx, client, resource, namespaces, selector, func(o *unstructured.Unstructured) {
+			out[o.GetNamespace()+"/"+(&cluster.Autoscaler{Resource: resource, Object: o}).String()] = true
+		})
+		if err != nil && !apierrors.IsNotFound(err) { // as in a cluster without KEDA
+			return nil, cluster.Error("list "+resource.Resource, err)
 		}
 	}
 	return out, nil
 }
 
-// described adds the workloads whose autoscalers Prometheus knows.
-func (in *input) described(ctx context.Context, source *prometheus.Source, now time.Time) (*scaled, error) {
-	scalers, skipped, err := source.Scalers(ctx, now)
-	if err != nil {
-		return nil, err
+// each visits the objects with some labels in some namespaces, or in all. The error is the API server's.
+func each(ctx context.Context, client *cluster.Client, resource schema.GroupVersionResource, namespaces []string, selector string, visit func(*unstructured.Unstructured)) error {
+	if len(namespaces) == 0 {
+		namespaces = []string{metav1.NamespaceAll}
 	}
-	out := &scaled{scalers: scalers, workloads: map[cluster.Ref]*workload{}, unordered: true}
+	for _, ns := range namespaces {
+		for next, more := "", true; more; more = next != "" {
+			page, err := client.Objects(ctx, resource, ns, metav1.ListOptions{LabelSelector: selector, Limit: cluster.PageSize, Continue: next})
+			if err != nil {
+				return err
+			}
+			for i := range page.Items {
+				visit(&page.Items[i])
+			}
+			next = page.GetContinue()
+		}
+	}
+	return nil
+}
+
+// readObjects gives the workloads their objects. One that cannot be read gets no patch, and a note says so.
+func (s *scaled) readObjects(ctx context.Context, client *cluster.Client, namespaces []string) {
+	kinds := map[schema.GroupVersionKind]bool{}
+	for ref := range s.workloads {
+		kinds[schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)] = true
+	}
+	for kind := range kinds {
+		resource, _ := meta.UnsafeGuessKindToResource(kind)
+		_ = each(ctx, client, resource, namespaces, "", func(o *unstructured.Unstructured) {
+			if w := s.workloads[cluster.Ref{Namespace: o.GetNamespace(), APIVersion: kind.GroupVersion().String(), Kind: kind.Kind, Name: o.GetName()}]; w != nil {
+				o.SetManagedFields(nil)
+				w.object, _ = manifests.NewWorkload(o.DeepCopy()) // a copy, so that the page can be freed
+			}
+		})
+	}
+}
+
+// described adds the workloads of autoscalers that no API server has told, of some namespaces or of all.
+func (in *input) described(scalers *cluster.Autoscalers, skipped []error, namespaces []string) (*scaled, error) {
+	out := &scaled{scalers: scalers, workloads: map[cluster.Ref]*workload{}}
 	taken := map[schemas.ComponentID]bool{}
 	for _, t := range scalers.Targets() {
+		if t.Namespace == "" {
+			return nil, schemas.Errorf(schemas.CodeInvalidConfig, "--hpa: the autoscaler of %s has no namespace: name one with --namespace", cluster.Printable(t.String()))
+		}
+		if len(namespaces) > 0 && !slices.Contains(namespaces, t.Namespace) {
+			continue
+		}
 		w := &workload{ID: schemas.ComponentID{Namespace: t.Namespace, Service: t.Name, Component: t.Name}, Namespace: t.Namespace, Name: t.Name}
 		if taken[w.ID] {
 			skipped = append(skipped, fmt.Errorf("%s %s has the name of another workload", cluster.Printable(t.Kind), w.label()))
@@ -322,7 +363,7 @@ func (in *input) described(ctx context.Context, source *prometheus.Source, now t
 		if len(in.Workloads) == 0 {
 			return nil, schemas.WithCode(schemas.CodeInvalidConfig, err)
 		}
-		in.Notes = append(in.Notes, fmt.Sprintf("Left out: %v.", err))
+		in.Notes = append(in.Notes, fmt.Sprintf("Warning: left out: %v.", err))
 	}
 	return out, nil
 }
@@ -377,7 +418,7 @@ func (in *input) read(ctx context.Context, source *prometheus.Source, anew bool,
 	stage.Done()
 	maps.Copy(findings, source.Findings())
 	if warning := source.Lacking(); warning != "" {
-		in.Notes = append(in.Notes, fmt.Sprintf("The usage may lack data, so that the next report reads it again. The server says: %s", warning))
+		in.Notes = append(in.Notes, fmt.Sprintf("Warning: the usage may lack data, so that the next report reads it again. The server says: %s", warning))
 	}
 	return nil
 }

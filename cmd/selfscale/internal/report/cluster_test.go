@@ -97,7 +97,7 @@ func server(t *testing.T, queries *atomic.Int32) string {
 }
 
 // The numbers of queries for the first hour, which has those for the owners of pods, and for a day.
-const anHour, aDay = 13, 11
+const anHour, aDay = 14, 12
 
 // ofContainers is the number of queries for the sizes of pods.
 const ofContainers = 15 * 5
@@ -129,7 +129,7 @@ func run(t *testing.T, o cli.ReportOptions) string {
 	t.Helper()
 	o.Days, o.Protection = 14, "balanced"
 	var out strings.Builder
-	if err := report.Run(t.Context(), o, cli.Console{Out: &out, Log: &out}); err != nil {
+	if err := report.Run(t.Context(), o, cli.Console{Out: &out, Log: io.Discard}); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
@@ -153,8 +153,8 @@ func TestAClusterIsReportedOnWithoutWritingToIt(t *testing.T) {
 	if n := queries.Load(); n != asked {
 		t.Errorf("Prometheus was asked %d times, want %d", n, asked)
 	}
-	// The next report has the days already, and says the same.
-	if again := run(t, options); again != whole || queries.Load() != asked {
+	// The next report has the days already, and says the same. It asks for the containers again, which may have changed since.
+	if again := run(t, options); again != whole || queries.Load() != asked+ofContainers {
 		t.Errorf("asked %d times, the second report is\n%s", queries.Load(), again)
 	}
 	options.Selector = "team=a"
@@ -280,7 +280,7 @@ func TestAReportNeverShowsTheDaysOfAnotherCluster(t *testing.T) {
 		}, Protection: "balanced", Output: cli.TableOutput}
 		var out strings.Builder
 		before := queries.Load()
-		if err := report.Run(t.Context(), o, cli.Console{Out: &out, Log: io.Discard}); err != nil {
+		if err := report.Run(t.Context(), o, cli.Console{Out: &out, Log: &out}); err != nil {
 			return err.Error(), queries.Load() - before
 		}
 		return out.String(), queries.Load() - before
@@ -292,7 +292,7 @@ func TestAReportNeverShowsTheDaysOfAnotherCluster(t *testing.T) {
 	const all = 15 * aDay
 	for _, tt := range []struct {
 		cluster, login string
-		asked          int32 // at least so many, or none
+		asked          int32 // at least so many, or none for the usage
 		want           string
 	}{
 		{"", "", 1, "has the pods of 2 clusters, such as eu-1 and us-1: name yours with --prometheus-label cluster=eu-1"},
@@ -302,10 +302,10 @@ func TestAReportNeverShowsTheDaysOfAnotherCluster(t *testing.T) {
 		{"eu-1", tenant, all, "switch on"},
 		{"nosuch", "", all, "must have the metric"},
 		{"nosuch", "", all, "must have the metric"}, // it may have data by now
-		{"half", "", all, "The usage may lack data, so that the next report reads it again. The server says: store 2 is away"},
+		{"half", "", all, "Warning: the usage may lack data, so that the next report reads it again. The server says: store 2 is away"},
 		{"half", "", all, "store 2 is away"},
 	} {
-		if out, asked := ask(tt.cluster, tt.login); asked < tt.asked || tt.asked == 0 && asked > 0 || !strings.Contains(out, tt.want) {
+		if out, asked := ask(tt.cluster, tt.login); asked < tt.asked || tt.asked == 0 && asked > ofContainers || !strings.Contains(out, tt.want) {
 			t.Errorf("cluster %s, login %q: asked %d times, want %d, and %q in\n%s", tt.cluster, tt.login, asked, tt.asked, tt.want, out)
 		}
 	}

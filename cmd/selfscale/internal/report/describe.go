@@ -27,8 +27,9 @@ func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 		uncap(described.Demand[schemas.CPU].Values, usage.Pods, w.CPULimit, described.StartUp)
 	}
 	return &savings.Workload{
-		Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Step: w.step,
-		Live: described.Load() != schemas.CPU || !strings.HasPrefix(w.Autoscaler, "ScaledObject/"),
+		Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Step: w.step, Calendar: w.calendar,
+		KeepsTarget: w.Container != "" || w.scaler != nil && w.scaler.Absolute,
+		Live:        described.Load() != schemas.CPU || !strings.HasPrefix(w.Autoscaler, "ScaledObject/"),
 	}, nil
 }
 

@@ -17,19 +17,12 @@ import (
 
 // fromFile reads the usage of a file. A component has its autoscaler in the file of --hpa, or
 // else the one that the options describe.
-func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, error) {
-	hpas, err := manifests.Read(o.HPA)
-	if err != nil {
-		return nil, err
-	}
+func fromFile(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c cli.Console) (*input, error) {
 	reading := c.Progress.Stage("reading "+o.History, 0)
 	defer reading.Done()
 	options := o.File
-	options.Step, options.Load = time.Minute, hpas != nil || o.Triggers != schemas.Triggers{} || o.Load.LoadPerPod != nil
-	if hpas != nil && o.Load.MetricKind != nil {
-		hpas.MetricKind = *o.Load.MetricKind
-	}
-	file, err := history.Read(ctx, o.History, options)
+	options.Step = time.Minute
+	file, err := hpas.ReadUsage(ctx, o.History, options, o.Triggers, o.Load)
 	if err != nil {
 		return nil, err
 	}
@@ -42,18 +35,14 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 		return nil, tooShort(in)
 	}
 	components := file.Summaries()
-	autoscalers, notes := hpas.Match(components)
-	in.Notes = slices.Concat(file.Notes, notes)
+	in.Notes = slices.Clone(file.Notes)
 	for _, w := range file.Warnings {
 		in.Notes = append(in.Notes, "Warning: "+w)
 	}
 	all := map[schemas.ComponentID]*workload{}
-	for _, x := range components {
-		w := &workload{ID: x.Component, Name: x.Component.String(), Requests: x.Requests, Stated: o.Load, footprint: wholePods(x), step: file.Step}
-		if a := autoscalers[w.ID]; a != nil {
-			w.Namespace, w.Name, w.ref = a.Workload.Namespace, a.Workload.Name, a.Workload
-			w.scaledBy(a.Description)
-		}
+	for i, x := range components {
+		components[i].Container = cmp.Or(x.Container, o.File.Labels["container"])
+		w := &workload{ID: x.Component, Name: x.Component.String(), Requests: x.Requests, step: file.Step}
 		// A few rows must not take the memory of weeks.
 		if in.Workloads = append(in.Workloads, w); x.Known >= day/2 {
 			all[w.ID] = w
@@ -61,6 +50,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 			w.Left = "the file has less than a day of it"
 		}
 	}
+	in.match(hpas, components, file.To)
 	if len(all) == 0 && slices.ContainsFunc(components, func(x history.Summary) bool { return x.CPU || x.Load }) {
 		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: the usage of a component must cover at least 3 whole days, but none has the rows of one, from %s to %s",
 			in.Source, file.From.Format(time.DateOnly), file.To.Format(time.DateOnly))
@@ -83,6 +73,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 	}
 	requested := false
 	for _, w := range in.Workloads {
+		w.Stated.LoadPerPod = o.Load.LoadPerPod
 		if w.Autoscaler == "" {
 			w.assume(&o.Autoscaler, o.Triggers)
 		} else {
@@ -103,7 +94,24 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, 
 	if file.Step > time.Minute {
 		in.Notes = append(in.Notes, fmt.Sprintf("The usage is known every %d minutes. Shorter peaks are not in it, so that there were more bad minutes than all columns show.", file.Step/time.Minute))
 	}
-	return in, nil
+	return in, in.state(o.Load)
+}
+
+// match gives the workloads their manifests and their footprints. Summaries has one for each workload,
+// and reaches up to an end.
+func (in *input) match(hpas *manifests.File, summaries []history.Summary, end time.Time) {
+	autoscalers, notes := hpas.Match(summaries)
+	in.Notes = append(in.Notes, notes...)
+	for i, x := range summaries {
+		w := in.Workloads[i]
+		if a := autoscalers[w.ID]; a != nil {
+			w.Namespace, w.Name, w.ref, w.unit = a.Workload.Namespace, a.Workload.Name, a.Workload, a.Unit
+			w.scaledBy(a.Description, hpas)
+		}
+		w.fit(containers{x.Container: {
+			Requests: x.Requests, Limits: schemas.Requests{schemas.CPU: x.CPULimit}, Resized: x.Resized, MemoryPeak: x.MemoryPeak, Watched: x.Watched, Killed: x.Killed,
+		}}, end)
+	}
 }
 
 // assumed is the note on autoscalers that are not known.
@@ -121,6 +129,7 @@ func (w *workload) assume(s *schemas.Settings, t schemas.Triggers) {
 	usage, each := w.CPU, w.Requests[schemas.CPU]*target
 	if t.Target = cmp.Or(t.Target, w.Requests[schemas.Custom]); w.Load != nil && t != (schemas.Triggers{}) {
 		p := w.policy()
+		t.Cooldown = schemas.Duration(5 * time.Minute) // as KEDA has it by default
 		if w.Triggers, usage, each = &t, w.Load, cmp.Or(t.Target, p.Serves(0)*target); s.CPUUtilization == nil {
 			w.Targets = nil
 		}
@@ -133,7 +142,7 @@ func (w *workload) assume(s *schemas.Settings, t schemas.Triggers) {
 		highest = max(highest, zero(v))
 	}
 	for _, v := range w.Replicas {
-		if n := int32(zero(v)); n > 0 {
+		if n := int32(zero(v)); n > 0 || v == 0 && w.Triggers != nil { // only a trigger wakes it
 			fewest, most = min(fewest, n), max(most, n)
 		}
 	}

@@ -43,7 +43,7 @@ type morning struct {
 	Need     []*float64 `json:"need"`  // pods, null where the demand is not known
 	Today    []int32    `json:"today"` // Ready pods
 	Advised  []int32    `json:"advised"`
-	Floor    []int32    `json:"floor"` // minReplicas as advised
+	Floor    []int32    `json:"floor"` // minReplicas with nightly tuning
 	// BadToday and BadAdvised are the numbers of bad minutes.
 	BadToday   int `json:"badToday"`
 	BadAdvised int `json:"badAdvised"`

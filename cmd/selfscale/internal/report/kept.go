@@ -1,12 +1,9 @@
 package report
 
 import (
-	"bytes"
-	"context"
 	"crypto/sha256"
 	"encoding/gob"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -17,7 +14,6 @@ import (
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
-	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // kept is a folder with the usage that was read from a server, one file for each day. A report
@@ -107,21 +103,6 @@ func (k kept) save(in *input, at time.Time, findings prometheus.Findings) {
 		return
 	}
 	_ = output.File("usage", k.file(at), func(w io.Writer) error { return gob.NewEncoder(w).Encode(d) })
-}
-
-// containers is [prometheus.Source.Containers] for the days of an input. The answer for the same days is kept.
-func (k kept) containers(ctx context.Context, source *prometheus.Source, in *input, anew bool) (all map[schemas.ComponentID]map[string]*prometheus.Container, err error) {
-	name := kept(fmt.Sprintf("%s-containers-%d", k, in.To.Sub(in.From)/day)).file(in.From)
-	if data, err := os.ReadFile(name); err == nil && !anew && gob.NewDecoder(bytes.NewReader(data)).Decode(&all) == nil {
-		return all, nil
-	}
-	if all, err = source.Containers(ctx, in.From, in.To); err == nil && source.Lacking() != "" {
-		return nil, errors.New("the answers of the server may lack a peak")
-	}
-	if err == nil && k != "" && os.MkdirAll(filepath.Dir(name), 0o700) == nil {
-		_ = output.File("containers", name, func(w io.Writer) error { return gob.NewEncoder(w).Encode(all) }) // as for the usage
-	}
-	return all, err
 }
 
 // tidy removes the files of days that no report reads any more.

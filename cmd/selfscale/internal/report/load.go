@@ -74,8 +74,12 @@ func (w *workload) explained(err error) string {
 	if w.scaler != nil && w.scaler.Metrics != nil && w.Load == nil {
 		return "it also scales on " + w.scaler.MetricName() + ", whose past is not known"
 	}
-	return strings.NewReplacer("loadPerPod", "--load-per-pod", "metricKind", "--metric-kind", "set load ", "set --load (in a file, a column load) ", "out load,", "out --load,").Replace(err.Error())
+	return withFlags.Replace(err.Error())
 }
+
+// withFlags puts flags in place of the settings of a policy.
+var withFlags = strings.NewReplacer("loadPerPod", "--load-per-pod", "metricKind", "--metric-kind", "peakUtilization", "--peak-percent",
+	"set load ", "set --load (in a file, a column load) ", "out load,", "out --load,")
 
 // carry adds the load of a replayed workload to its row.
 func (x *Workload) carry(d *savings.Workload) {

@@ -27,8 +27,13 @@ func saved(t *testing.T, name, text string) string {
 
 // nineDays returns a file with the rows of each minute. Busy is 1 at night and 7 by day, and wavers.
 func nineDays(t *testing.T, header string, rows func(at int, busy float64) string) string {
+	return nineDaysEvery(t, 1, header, rows)
+}
+
+// nineDaysEvery is [nineDays] with a row every so many minutes.
+func nineDaysEvery(t *testing.T, minutes int, header string, rows func(at int, busy float64) string) string {
 	var text strings.Builder
-	for m := range 9 * 1440 {
+	for m := 0; m < 9*1440; m += minutes {
 		busy := 1 + .1*math.Sin(float64(m*m))
 		if hour := m / 60 % 24; hour >= 8 && hour < 18 {
 			busy += 6

@@ -123,6 +123,9 @@ func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Consol
 			return err
 		}
 	}
+	if others := c.Warn(f.Notes, o.Output == cli.CSVOutput); o.Output == cli.TableOutput {
+		f.Notes = others
+	}
 	return f.write(c.Out, o.Output)
 }
 
@@ -220,7 +223,7 @@ func (f *Frontier) write(w io.Writer, form string) error {
 	t := cli.NewTable(cli.Left("way to scale"), cli.Right("bad min"), cli.Right("replica-hours"), cli.Left(""))
 	today := f.Ways[0].Outcome
 	for i, x := range f.Ways {
-		cells := r.cells(&Outcomes{Today: today, SelfScaling: x.Outcome, Advised: x.Outcome}, true)
+		cells := r.cells(&Outcomes{Today: today, SelfScaling: x.Outcome}, true)
 		if i == 0 {
 			t.Row(x.Name, cells[0], cells[1])
 			continue

@@ -18,7 +18,9 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/savings"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
+	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -38,6 +40,7 @@ func Run(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 	if err != nil {
 		return err
 	}
+	r.Notes = append(r.Notes, r.unpatched()...)
 	if o.Out != "" {
 		if err := output.File("report", o.Out, r.writeHTML); err != nil {
 			return err
@@ -49,11 +52,14 @@ func Run(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 		if err != nil {
 			return err
 		}
-		if policies+patches == 0 {
-			said = fmt.Sprintf("There is nothing to change, so that %s is empty.\n", o.Write)
-		} else {
-			said = fmt.Sprintf("%s has %s and %s. Read them before you apply them.\n", o.Write, counted(policies, "ScalingPolicy", "ScalingPolicies"), counted(patches, "patch", "patches"))
+		said = fmt.Sprintf("%s has %s and %s.", o.Write, counted(policies, "ScalingPolicy", "ScalingPolicies"), counted(patches, "patch", "patches"))
+		if policies+patches > 0 {
+			said += " Read them before you apply them."
 		}
+		said += "\n"
+	}
+	if others := c.Warn(r.Notes, o.Output == cli.CSVOutput); o.Output == cli.TableOutput {
+		r.Notes = others
 	}
 	if err := r.write(c.Out, o.Output); err != nil || o.Output != cli.TableOutput {
 		return err
@@ -66,19 +72,34 @@ func Run(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 }
 
 func read(ctx context.Context, o *cli.UsageOptions, c cli.Console) (in *input, err error) {
+	namespace := "" // of manifests without one, as for kubectl
+	if len(o.Namespaces) == 1 && o.History == "" {
+		namespace = o.Namespaces[0]
+	}
+	hpas, err := manifests.Read(o.HPA, namespace)
+	if err != nil {
+		return nil, err
+	}
+	calendars, err := calendar.Load(o.Calendars, o.Zones)
+	if err != nil {
+		return nil, err
+	}
 	switch {
 	case o.History != "":
-		in, err = fromFile(ctx, o, c)
+		in, err = fromFile(ctx, o, hpas, c)
 	case o.Store != "":
-		in, err = fromStore(ctx, o, c)
+		in, err = fromStore(ctx, o, hpas, c)
 	default:
-		in, err = fromCluster(ctx, o, c, time.Now())
+		in, err = fromCluster(ctx, o, hpas, c, time.Now())
 	}
 	if err != nil {
 		return nil, err
 	}
 	for _, w := range in.Workloads {
-		w.capacity = o.Autoscaler.PeakUtilization
+		w.capacity, w.calendar = o.Autoscaler.PeakUtilization, calendars.Of(w.ID.Service)
+	}
+	for _, warning := range calendars.Warnings() {
+		in.Notes = append(in.Notes, "Warning: "+warning)
 	}
 	return in, nil
 }
@@ -93,20 +114,21 @@ type Report struct {
 	Priced    bool       `json:"priced"`
 	Total     Outcomes   `json:"total"`
 	Workloads []Workload `json:"workloads"`
-	// Sizes is what the advice on the size of pods saves, apart from the total.
+	// Sizes is what the advice on the size of pods saves. Of the totals, only Recommended includes it.
 	Sizes *Saved `json:"sizes,omitempty"`
 	// Notes say what is assumed.
 	Notes []string `json:"notes"`
 }
 
 // Outcomes are those of the same days with the autoscaler as it is, with the floors of
-// self-scaling, with its advice as well, and with an autoscaler alone that is tuned in the same
-// way.
+// self-scaling, with the settings of each night as well, with an autoscaler alone that is tuned in
+// the same way, and with exactly what the report recommends.
 type Outcomes struct {
 	Today       Outcome `json:"today"`
 	SelfScaling Outcome `json:"selfScaling"`
 	Advised     Outcome `json:"advised"`
 	TunedHPA    Outcome `json:"tunedHPA"`
+	Recommended Outcome `json:"recommended"`
 }
 
 // Outcome is what some days come to.
@@ -118,6 +140,8 @@ type Outcome struct {
 	PodStarts    int     `json:"podStarts"`
 	// Cost is in money, or 0 without prices.
 	Cost float64 `json:"cost,omitempty"`
+	// SizedHours counts the hours of a pod with another CPU request in proportion to it. Only Recommended has it.
+	SizedHours float64 `json:"sizedHours,omitempty"`
 }
 
 // Workload is a row of the report.
@@ -140,6 +164,8 @@ type Workload struct {
 	Advice  Advice `json:"advice"`
 	Load    *Load  `json:"load,omitempty"`
 	Size    *Size  `json:"size,omitempty"`
+	// Withheld has a sentence for each saving that a safety rule holds back.
+	Withheld []string `json:"withheld,omitempty"`
 	// Match is the share of minutes, in percent, in which the replay has as many replicas as
 	// there really were: one more or less, or a tenth. It is absent if that is not known.
 	Match *int `json:"match,omitempty"`
@@ -234,7 +260,7 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 			cmp.Compare(b.Today.ReplicaHours, a.Today.ReplicaHours), cmp.Compare(a.of.label(), b.of.label()),
 		)
 	})
-	r.Notes = append(append(r.sizes(), r.Notes...), r.caveats()...)
+	r.Notes = slices.Concat(r.sizes(), r.withheld(), r.Notes, r.caveats())
 	return r, nil
 }
 
@@ -266,10 +292,14 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	if err != nil {
 		return out, schemas.Errorf(schemas.CodeOf(err), "replay %s: %w", w.label(), err)
 	}
-	if w.main == "" {
+	if o.History+o.Store != "" || w.sharesGPU {
 		w.gpus = o.GPUs
 	}
-	if out.Size, err = w.size(described, from, in.To, o.Prices); err != nil {
+	size, err := out.size(described, from, in.To, o.Prices)
+	if size != nil && err == nil {
+		err = s.Resize(size, from, in.To, tuning.PriceOf(o.Protection))
+	}
+	if err != nil {
 		return out, fmt.Errorf("replay other sizes of %s: %w", w.label(), err)
 	}
 	if described.Load() == schemas.Custom {
@@ -280,7 +310,10 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	}
 	out.saving, out.Days, out.AtLeast = s, s.Days, s.Capped
 	price := podPrice(w, o.Prices)
-	out.Outcomes = Outcomes{outcome(&s.Today, price), outcome(&s.Floors, price), outcome(&s.Advised, price), outcome(&s.Tuned, price)}
+	out.Outcomes = Outcomes{outcome(&s.Today, price), outcome(&s.Floors, price), outcome(&s.Advised, price), outcome(&s.Tuned, price), w.resized(&s.Recommended, size, o.Prices)}
+	if held := s.Advice.Withheld; held != "" {
+		out.Withheld = append(out.Withheld, withFlags.Replace(held))
+	}
 	out.Advice = Advice{
 		Text: s.Advice.Text, SelfScaling: s.Advice.Floors, CPUPercent: int(100*s.Advice.Target + .5), MinReplicas: s.Advice.MinReplicas,
 		StabilizationSeconds: int32(s.Advice.Stabilization / time.Second), Apply: s.Advice.Apply, Skipped: s.Days == 0,
@@ -300,16 +333,33 @@ func podPrice(w *workload, p cli.Prices) float64 {
 	return w.Requests[schemas.CPU]*p.CoreHour + w.Requests[schemas.Memory]/(1<<30)*p.GiBHour + w.gpus*p.GPUHour
 }
 
+// resized returns an outcome of pods with another size, which may be nil.
+func (w *workload) resized(t *replay.Totals, size *savings.Size, prices cli.Prices) Outcome {
+	pod := &workload{Requests: schemas.Requests{schemas.CPU: w.Requests[schemas.CPU], schemas.Memory: w.Requests[schemas.Memory]}, footprint: w.footprint}
+	for r, v := range cmp.Or(size, &savings.Size{}).Requests {
+		if pod.Requests[r] > 0 {
+			pod.Requests[r] += v - w.pod.Requests[r]
+		}
+	}
+	out := outcome(t, podPrice(pod, prices))
+	out.SizedHours = out.ReplicaHours
+	if w.Requests[schemas.CPU] > 0 {
+		out.SizedHours *= pod.Requests[schemas.CPU] / w.Requests[schemas.CPU]
+	}
+	return out
+}
+
 func outcome(t *replay.Totals, price float64) Outcome {
 	return Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), PodStarts: t.Starts, Cost: t.ReplicaHours() * price}
 }
 
 func (o *Outcomes) add(x *Outcomes) {
-	for _, p := range [][2]*Outcome{{&o.Today, &x.Today}, {&o.SelfScaling, &x.SelfScaling}, {&o.Advised, &x.Advised}, {&o.TunedHPA, &x.TunedHPA}} {
+	for _, p := range [][2]*Outcome{{&o.Today, &x.Today}, {&o.SelfScaling, &x.SelfScaling}, {&o.Advised, &x.Advised}, {&o.TunedHPA, &x.TunedHPA}, {&o.Recommended, &x.Recommended}} {
 		p[0].BadMinutes += p[1].BadMinutes
 		p[0].ReplicaHours += p[1].ReplicaHours
 		p[0].PodStarts += p[1].PodStarts
 		p[0].Cost += p[1].Cost
+		p[0].SizedHours += p[1].SizedHours
 	}
 }
 

@@ -2,31 +2,20 @@ package report
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/savings"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
-	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/schemas"
-	"github.com/self-scaling/self-scaling/store/history"
 )
 
 const gib = 1 << 30
 
-// footprint is what is known of the size of a workload's pods. Without requests, they get no advice.
-type footprint struct {
-	pod  savings.Pod
-	main string // the container that may change, or "" for the only one
-	gpus float64
-}
-
-// Size is advice on the size of pods. It stands apart from the other advice: its replay has no floors.
+// Size is advice on the size of pods. Its own replay has no floors.
 type Size struct {
 	Text      string `json:"text"`
 	Container string `json:"container,omitempty"`
@@ -46,52 +35,40 @@ type Saved struct {
 	Money float64 `json:"money,omitempty"`
 }
 
-// wholePods returns the footprint of pods whose containers and memory limit are unknown. Those whose
-// CPU limit is their request may be of the class Guaranteed, and get no advice.
-func wholePods(s history.Summary) (f footprint) {
-	if s.CPULimit == 0 || s.CPULimit != s.Requests[schemas.CPU] {
-		f.pod = savings.Pod{Requests: s.Requests, MemoryPeak: s.MemoryPeak, NeverKilled: s.Watched && !s.Killed, Killed: s.Killed}
-	}
-	return f
-}
-
-// measure gives the workloads their footprints. Only a price for GPUs cannot do without them.
-func (in *input) measure(ctx context.Context, source *prometheus.Source, anew bool) {
-	all, err := keptOf(in).containers(ctx, source, in, anew)
-	if in.unmeasured = err; err != nil {
-		in.Notes = append(in.Notes, fmt.Sprintf("There is no advice on the size of pods: %v.", err))
-	}
-	for _, w := range in.Workloads {
-		for _, name := range slices.Sorted(maps.Keys(all[w.ID])) {
-			c := all[w.ID][name]
-			w.gpus += c.GPUs
-			injected := name == "istio-proxy" || name == "linkerd-proxy"
-			if name == w.Container || w.Container == "" && !injected && (w.main == "" || c.Requests[schemas.CPU] > w.pod.Requests[schemas.CPU]) {
-				w.main, w.pod = name, savings.Pod{Requests: c.Requests, Limits: c.Limits, MemoryPeak: c.MemoryPeak, NeverKilled: c.Watched && !c.Killed, Killed: c.Killed}
-			}
-		}
-	}
-}
-
-// size returns the advice on the size of the pods, or nil.
-func (w *workload) size(d *savings.Workload, from, to time.Time, prices cli.Prices) (*Size, error) {
-	if w.scaler != nil && w.scaler.Vertical {
-		return nil, nil
-	}
-	weights := prices
+// size replays other sizes of the pods. It returns the one that there is evidence for, or nil, and
+// notes the one that a rule holds back.
+func (x *Workload) size(d *savings.Workload, from, to time.Time, prices cli.Prices) (*savings.Size, error) {
+	w, weights := x.of, prices
 	if prices.CoreHour == 0 {
 		weights = cli.Prices{CoreHour: 1, GiBHour: 1. / 8, GPUHour: 30} // about those of the large clouds
 	}
-	p := &w.pod
-	p.KeepsCPU, p.Rest = w.scaler != nil && w.scaler.Absolute, podPrice(w, weights)/weights.CoreHour-w.Requests[schemas.CPU]
+	w.pod.Rest = podPrice(w, weights)/weights.CoreHour - w.Requests[schemas.CPU]
 	for _, v := range w.StartCPU {
-		p.StartCPU = max(p.StartCPU, zero(v))
+		w.pod.StartCPU = max(w.pod.StartCPU, zero(v))
 	}
-	s, err := savings.SizeOf(d, p, from, to)
-	if s == nil {
-		return nil, err
+	proven, rule := w.proven()
+	s, err := savings.SizeOf(d, &proven, from, to)
+	if s != nil {
+		x.Size = w.describeSize(s, to.Sub(from), prices)
 	}
-	out, hours := &Size{Container: w.main, Requests: s.Requests, BadMinutes: s.Resized.UnderProvisionedMinutes}, to.Sub(from).Hours()
+	if err != nil || rule == "" {
+		return s, err
+	}
+	hoped := w.pod
+	hoped.NeverKilled, hoped.Killed, hoped.KeepsCPU = true, false, hoped.KeepsCPU || !proven.KeepsCPU
+	other, err := savings.SizeOf(d, &hoped, from, to)
+	if other != nil {
+		if held := w.describeSize(other, to.Sub(from), prices); held.Saved.Cores > 0 || held.Saved.GiB > 0 {
+			x.Withheld = append(x.Withheld, fmt.Sprintf("to %s would %s, but %s", held.Text, held.Saved.spell(false), rule))
+		}
+	}
+	return s, err
+}
+
+// describeSize returns a size with what it saves in a period.
+func (w *workload) describeSize(s *savings.Size, period time.Duration, prices cli.Prices) *Size {
+	p := &w.pod
+	out, hours := &Size{Container: w.main, Requests: s.Requests, BadMinutes: s.Resized.UnderProvisionedMinutes}, period.Hours()
 	fewer := s.Today.ReplicaHours() - s.Resized.ReplicaHours()
 	saved := func(r schemas.Resource) float64 {
 		return w.Requests[r]*fewer + (p.Requests[r]-cmp.Or(s.Requests[r], p.Requests[r]))*s.Resized.ReplicaHours()
@@ -111,7 +88,10 @@ func (w *workload) size(d *savings.Workload, from, to time.Time, prices cli.Pric
 		parts = append(parts, fmt.Sprintf("request %s of memory instead of %s", amountOf(schemas.Memory, v), amountOf(schemas.Memory, p.Requests[schemas.Memory])))
 	}
 	out.Text = strings.Join(parts, "; ")
-	return out, nil
+	if w.main != "" {
+		out.Text += " (container " + cluster.Printable(w.main) + ")"
+	}
+	return out
 }
 
 // sizes adds up what other sizes save, and returns a note for each of the first ones.
@@ -124,25 +104,29 @@ func (r *Report) sizes() (notes []string) {
 		sum := cmp.Or(r.Sizes, &Saved{})
 		r.Sizes = &Saved{sum.Cores + w.Size.Saved.Cores, sum.GiB + w.Size.Saved.GiB, sum.Money + w.Size.Saved.Money}
 		if len(notes) < maxRows {
-			notes = append(notes, fmt.Sprintf("  %s: %s. Bad minutes: %d, today %d.", w.of.label(), w.Size.Text, w.Size.BadMinutes, w.Today.BadMinutes))
+			notes = append(notes, fmt.Sprintf("  %s: %s.", w.of.label(), w.Size.Text))
 		}
 	}
 	if notes == nil {
 		return nil
 	}
-	change := func(saved float64, unit string) string {
+	return append([]string{"Pods of another size would " + r.Sizes.spell(r.Priced) + ":"}, notes...)
+}
+
+// spell says what is saved, such as "save 2.00 cores, and cost 0.50 more GiB".
+func (s *Saved) spell(priced bool) string {
+	var parts []string
+	add := func(saved float64, unit string) {
 		if saved < 0 {
-			return fmt.Sprintf("cost %.2f more %s", -saved, unit)
+			parts = append(parts, fmt.Sprintf("cost %.2f more %s", -saved, unit))
+		} else if saved > 0 {
+			parts = append(parts, fmt.Sprintf("save %.2f %s", saved, unit))
 		}
-		return fmt.Sprintf("save %.2f %s", saved, unit)
 	}
-	parts := []string{change(r.Sizes.Cores, "cores")}
-	if r.Sizes.GiB != 0 {
-		parts = append(parts, change(r.Sizes.GiB, "GiB"))
+	add(s.Cores, "cores")
+	add(s.GiB, "GiB")
+	if priced {
+		add(s.Money, "at your prices on these days")
 	}
-	if r.Priced {
-		parts = append(parts, change(r.Sizes.Money, "at your prices on these days"))
-	}
-	text := "Apart from that, pods of another size would " + strings.Join(parts, ", and ")
-	return append([]string{text + ":"}, notes...)
+	return strings.Join(parts, ", and ")
 }

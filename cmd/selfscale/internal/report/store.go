@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/client"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/forecasts"
@@ -25,7 +25,7 @@ const inMemory = 64
 
 // fromStore reads the usage that an installation has measured. The autoscalers are those of its
 // newest day. A component without one has the autoscaler that the options describe.
-func fromStore(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input, error) {
+func fromStore(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c cli.Console) (*input, error) {
 	reading := c.Progress.Stage("reading "+o.Store, 0)
 	defer reading.Done()
 	store, err := client.OpenStore(ctx, o.Store, true)
@@ -69,6 +69,11 @@ func fromStore(ctx context.Context, o *cli.UsageOptions, c cli.Console) (*input,
 			return nil, fmt.Errorf("store %s: %w", o.Store, err)
 		}
 	}
+	var summaries []history.Summary
+	for _, w := range in.Workloads {
+		summaries = append(summaries, history.Summary{Component: w.ID, Requests: w.Requests, CPULimit: w.CPULimit, Load: w.Load != nil})
+	}
+	in.match(hpas, summaries, in.To)
 	if missing.autoscalers {
 		in.Notes = append(in.Notes, "The store does not know all autoscalers. "+assumed)
 	}
@@ -98,7 +103,7 @@ func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schem
 	for i := range histories {
 		h := &histories[i]
 		id := h.Component
-		w := &workload{ID: id, Name: id.String(), Requests: h.Requests}
+		w := &workload{ID: id, Name: id.String(), Requests: h.Requests, named: true}
 		in.Workloads = append(in.Workloads, w)
 		var setup *schemas.Setup
 		if k, ok := slices.BinarySearchFunc(scaled, id, func(s samples.Scaled, id schemas.ComponentID) int { return s.Component.Compare(id) }); ok {
@@ -116,7 +121,6 @@ func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schem
 			in.known(&w.Backlog)[i] = float32(v)
 		}
 		w.stored(h, o.Load, policies[id])
-		w.footprint = wholePods(history.Summary{Requests: h.Requests, CPULimit: cmp.Or(setup, &schemas.Setup{}).CPULimit})
 		if setup == nil || len(setup.Utilization) == 0 && !setup.Others {
 			w.assume(&o.Autoscaler, schemas.Triggers{})
 			missing.autoscalers = true

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"io"
@@ -43,10 +44,10 @@ func (r *Report) writeTable(w io.Writer) error {
 		return err
 	}
 	columns := []cli.Column{cli.Left("workload"), cli.Left("HPA")}
-	for _, heading := range []string{"HPA today", "self-scaling", "as advised"} {
+	for _, heading := range []string{"HPA today", "floors only", "as recommended"} {
 		columns = append(columns, cli.Pair(heading, cli.Right("bad min"), cli.Right("cost"))...)
 	}
-	t := cli.NewTable(append(columns, cli.Left("advice"))...)
+	t := cli.NewTable(append(columns, cli.Left("recommendation"))...)
 	for i := range r.Workloads[:min(len(r.Workloads), maxRows)] {
 		x := &r.Workloads[i]
 		cells := []string{"-", "-", "-", "-", "-", "-"}
@@ -89,8 +90,8 @@ func (r *Report) conclusion() string {
 	if r.Total.Today.ReplicaHours == 0 {
 		return "Nothing could be replayed. The reasons are in the table."
 	}
-	return fmt.Sprintf("With self-scaling and its advice: %s.\n%sAn HPA alone, tuned as often and as well: %s.\nPod starts: %d today, %d as advised.",
-		r.compared(&r.Total.Advised), r.bargains(), r.compared(&r.Total.TunedHPA), r.Total.Today.PodStarts, r.Total.Advised.PodStarts)
+	return fmt.Sprintf("As recommended: %s.\n%sWith floors and nightly tuning for all workloads: %s.\nWith an HPA alone that is tuned each night: %s.\nPod starts: %d today, %d as recommended.",
+		r.compared(&r.Total.Recommended), r.bargains(), r.compared(&r.Total.Advised), r.compared(&r.Total.TunedHPA), r.Total.Today.PodStarts, r.Total.Recommended.PodStarts)
 }
 
 // compared compares an outcome with that of today, such as "82 % fewer bad minutes for 3 %
@@ -123,6 +124,9 @@ func (r *Report) unit() string {
 	if r.Priced {
 		return "what the pods request, at your prices"
 	}
+	if r.Total.Recommended.SizedHours != r.Total.Recommended.ReplicaHours {
+		return "replica-hours, the hours of all pods together; a resized pod counts in proportion to its CPU request"
+	}
 	return "replica-hours, the hours of all pods together"
 }
 
@@ -149,7 +153,7 @@ func (r *Report) cost(o *Outcome) float64 {
 	if r.Priced {
 		return o.Cost
 	}
-	return o.ReplicaHours
+	return cmp.Or(o.SizedHours, o.ReplicaHours)
 }
 
 // amount formats a cost. A small one in money has cents.
@@ -163,7 +167,7 @@ func (r *Report) amount(cost float64) string {
 // cells formats the six figures of a row. The bad minutes are compared if compare is true.
 func (r *Report) cells(o *Outcomes, compare bool) []string {
 	out := []string{strconv.Itoa(o.Today.BadMinutes), r.amount(r.cost(&o.Today))}
-	for _, x := range []*Outcome{&o.SelfScaling, &o.Advised} {
+	for _, x := range []*Outcome{&o.SelfScaling, &o.Recommended} {
 		bad := strconv.Itoa(x.BadMinutes)
 		if compare && o.Today.BadMinutes > 0 && x.BadMinutes != o.Today.BadMinutes {
 			bad += fmt.Sprintf(" (%+.0f %%)", change(float64(x.BadMinutes), float64(o.Today.BadMinutes)))
@@ -184,7 +188,8 @@ func (r *Report) writeCSV(w io.Writer) error {
 	for _, of := range []string{"today", "self_scaling", "advised", "tuned_hpa"} {
 		header = append(header, of+"_bad_minutes", of+"_replica_hours", of+"_cost")
 	}
-	lines := [][]string{append(header, "match_percent", "advice", "capacity_percent", "today_pod_starts", "advised_pod_starts", "size_advice", "size_saved_cores", "size_saved_gib", "size_saved_cost")}
+	lines := [][]string{append(header, "match_percent", "advice", "capacity_percent", "today_pod_starts", "advised_pod_starts", "size_advice", "size_saved_cores", "size_saved_gib", "size_saved_cost",
+		"recommended_bad_minutes", "recommended_replica_hours", "recommended_cost")}
 	percent := func(p *int) string {
 		if p == nil {
 			return ""
@@ -200,7 +205,7 @@ func (r *Report) writeCSV(w io.Writer) error {
 			return ""
 		}
 		line := []string{x.Namespace, output.Cell(x.Name), x.Autoscaler, strconv.Itoa(int(x.MinReplicas)), strconv.Itoa(int(x.MaxReplicas)), target("cpu"), target("memory"), strconv.Itoa(x.Days)}
-		for _, o := range []*Outcome{&x.Today, &x.SelfScaling, &x.Advised, &x.TunedHPA} {
+		figures := func(o *Outcome) []string {
 			cells := []string{strconv.Itoa(o.BadMinutes), strconv.FormatFloat(o.ReplicaHours, 'f', 1, 64), strconv.FormatFloat(o.Cost, 'f', 2, 64)}
 			if !r.Priced {
 				cells[2] = ""
@@ -208,8 +213,9 @@ func (r *Report) writeCSV(w io.Writer) error {
 			if x.Advice.Skipped {
 				cells = []string{"", "", ""}
 			}
-			line = append(line, cells...)
+			return cells
 		}
+		line = slices.Concat(line, figures(&x.Today), figures(&x.SelfScaling), figures(&x.Advised), figures(&x.TunedHPA))
 		pods := make([]string, 7)
 		if s := x.Size; s != nil {
 			if pods[3], pods[4], pods[5] = s.Text, fmt.Sprintf("%.3f", s.Saved.Cores), fmt.Sprintf("%.3f", s.Saved.GiB); r.Priced {
@@ -222,7 +228,7 @@ func (r *Report) writeCSV(w io.Writer) error {
 		if !x.Advice.Skipped {
 			pods[1], pods[2] = strconv.Itoa(x.Today.PodStarts), strconv.Itoa(x.Advised.PodStarts)
 		}
-		lines = append(lines, append(append(line, percent(x.Match), x.Advice.Text), pods...))
+		lines = append(lines, slices.Concat(line, []string{percent(x.Match), x.Advice.Text}, pods, figures(&x.Recommended)))
 	}
 	return out.WriteAll(lines)
 }

@@ -3,12 +3,15 @@ package report
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -42,10 +45,7 @@ type workload struct {
 	Targets map[schemas.Resource]float64
 	// Container is the one that targets, requests and usage are of, or "" for whole pods.
 	Container string
-	// CPUField is the path of the target CPU utilization in the autoscaler, or "" if it is not
-	// known.
-	CPUField string
-	Behavior *hpa.Behavior
+	Behavior  *hpa.Behavior
 	// Requests are those of a pod, and LeadTime is the time that one needs to be Ready.
 	Requests schemas.Requests
 	LeadTime time.Duration
@@ -64,6 +64,12 @@ type workload struct {
 	// scaler is the autoscaler, if it was read from an object, and ref its workload.
 	scaler *cluster.Description
 	ref    cluster.Ref
+	// autoscaler and object are the two as a patch needs them, or nil. named says that an API server has told the ID.
+	autoscaler, object *manifests.Object
+	named              bool
+	// unit is that of [manifests.Autoscaler], or 0.
+	unit     float64
+	calendar calendar.Calendar
 	footprint
 	// Left explains why the workload cannot be replayed. It is otherwise "".
 	Left string
@@ -106,6 +112,8 @@ func (w *workload) check() {
 	}
 	if _, err := w.describe(time.Time{}); err != nil {
 		w.Left = w.explained(err)
+	} else if w.Stated.Load != nil && !slices.ContainsFunc(w.Load, func(v float32) bool { return v > 0 }) {
+		w.Left = "its load is always 0: check the labels of the query, and that each range is longer than two scrape intervals"
 	}
 }
 

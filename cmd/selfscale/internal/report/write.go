@@ -3,14 +3,15 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
@@ -39,51 +40,84 @@ func writable(o *cli.ReportOptions) error {
 }
 
 // writeFiles writes the advice into a folder: a ScalingPolicy for each service, and a patch for
-// each autoscaler whose own settings should change. It returns the number of both.
+// each object that should change. It returns the number of both.
 func (r *Report) writeFiles(folder, protection string) (policies, patches int, err error) {
 	out, err := output.Open(folder)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer out.Discard()
+	var unfinished []string
 	type service struct{ namespace, name string }
-	services := map[service][]v1alpha1.ComponentSettings{}
+	services, comments := map[service][]v1alpha1.ComponentSettings{}, map[service]string{}
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
-		if w.Advice.SelfScaling {
-			auto, apply := schemas.Auto, schemas.TuningApply
-			var settings schemas.Settings
-			if w.Load != nil {
-				settings = w.of.Stated
-			}
-			settings.Mode, settings.PeakUtilization = &auto, w.of.capacity
-			if w.Advice.Apply {
-				settings.Tuning = &apply
-			}
-			s := service{w.of.ID.Namespace, w.of.ID.Service}
-			services[s] = append(services[s], v1alpha1.ComponentSettings{Name: w.of.ID.Component, Settings: settings})
-		}
-		files := w.patches(folder)
-		maps.Copy(files, w.resize(folder))
-		for name, patch := range files {
-			if err := out.WriteFile(name, []byte(patch)); err != nil {
+		all, _ := w.patches()
+		patches += len(all)
+		for name, text := range w.patchFiles(all, folder) {
+			if err := out.WriteFile(name, []byte(text)); err != nil {
 				return 0, 0, err
 			}
-			patches++
+		}
+		if !w.Advice.SelfScaling {
+			continue
+		}
+		id, settings, missing := w.policy()
+		s := service{id.Namespace, id.Service}
+		if slices.ContainsFunc(services[s], func(c v1alpha1.ComponentSettings) bool { return c.Name == id.Component }) {
+			id.Component = w.of.ref.Name
+			missing = append(missing, "another workload has the same labels, and the older one gets their name. Check both names with kubectl selfscale services")
+		}
+		services[s] = append(services[s], v1alpha1.ComponentSettings{Name: id.Component, Settings: settings})
+		for _, text := range missing {
+			comments[s] += fmt.Sprintf("# %s: %s.\n", id.Component, text)
+		}
+		if missing != nil {
+			unfinished = append(unfinished, w.of.label())
 		}
 	}
-	for _, s := range slices.SortedFunc(maps.Keys(services), func(a, b service) int {
-		return strings.Compare(a.namespace+"/"+a.name, b.namespace+"/"+b.name)
-	}) {
-		data, err := policy(s.namespace, s.name, protection, services[s])
+	for s, components := range services {
+		data, err := policy(s.namespace, s.name, protection, components)
 		if err != nil {
 			return 0, 0, schemas.WithCode(schemas.CodeInternal, err)
 		}
-		if err := out.WriteFile(path.Join("policies", s.namespace, cluster.PolicyName(s.name)+".yaml"), data); err != nil {
+		if err := out.WriteFile(path.Join("policies", s.namespace, cluster.PolicyName(s.name)+".yaml"), append([]byte(comments[s]), data...)); err != nil {
 			return 0, 0, err
 		}
 	}
+	if unfinished != nil {
+		r.Notes = append(r.Notes, fmt.Sprintf("Warning: the policy of %s needs a query, or names that the labels of its pods decide. The comments at its top say what to check.", someOf(unfinished)))
+	}
 	return len(services), patches, out.Commit()
+}
+
+// policy returns the name that an installation gives the workload, the settings that it was replayed with,
+// and what people must add or check.
+func (w *Workload) policy() (id schemas.ComponentID, settings schemas.Settings, missing []string) {
+	of := w.of
+	id = of.ID
+	id.Namespace = cmp.Or(w.Namespace, id.Namespace)
+	switch {
+	case of.named:
+	case of.object != nil && !of.object.Partial:
+		id = cluster.NameOf(of.ref, of.object.Template.Labels)
+	default:
+		missing = append(missing, "the labels of its pods decide the names of service and component. Check them with kubectl selfscale services, or pass its manifest with --hpa")
+	}
+	if w.Load != nil {
+		settings = of.Stated
+	}
+	if settings.LoadPerPod != nil && of.unit > 0 && of.unit != 1 { // an installation counts several metrics in pods
+		settings.LoadPerPod = ptr.To(strconv.FormatFloat(w.Load.PerPod/of.unit, 'f', 3, 64))
+	}
+	if of.queued() && settings.Load == nil {
+		missing = append(missing, "it gets no floor from its queue until you add load: with the Prometheus query for the work that arrives each second, or pass that with --load")
+	}
+	settings.Mode, settings.PeakUtilization = ptr.To(schemas.Auto), of.capacity
+	if w.Advice.Apply {
+		settings.Tuning = ptr.To(schemas.TuningApply)
+	}
+	return id, settings, missing
 }
 
 // policy returns a ScalingPolicy that switches components on. The others stay in mode Shadow.
@@ -103,63 +137,4 @@ func policy(namespace, service, protection string, components []v1alpha1.Compone
 		map[string]string{"name": cluster.PolicyName(service), "namespace": namespace}, spec,
 	})
 	return data, err
-}
-
-// patches returns the changes to the workload's own autoscaler by the name of their file. Each has
-// the command that applies it. The target is in a patch of its own, because it is in a list.
-// What self-scaling borrows is in no patch.
-func (w *Workload) patches(folder string) map[string]string {
-	kind, name, _ := strings.Cut(w.Autoscaler, "/")
-	out := map[string]string{}
-	if kind == "" {
-		return out
-	}
-	object := output.Word(name)
-	if w.Namespace != "" {
-		object += " -n " + output.Word(w.Namespace)
-	}
-	add := func(suffix, how, text string) {
-		file := path.Join("patches", w.Namespace, w.Name+suffix+".yaml")
-		out[file] = fmt.Sprintf("# %s %s/%s: %s\n# kubectl patch %s %s --type %s --patch-file %s\n%s",
-			kind, w.Namespace, name, w.Advice.Text, strings.ToLower(kind), object, how, output.Word(path.Join(filepath.ToSlash(folder), file)), text)
-	}
-	keda := kind != "HorizontalPodAutoscaler"
-	var fields strings.Builder
-	if n := w.Advice.MinReplicas; n > 0 {
-		field := "minReplicas"
-		if keda {
-			field = "minReplicaCount"
-		}
-		fmt.Fprintf(&fields, "  %s: %d\n", field, n)
-	}
-	if n := w.Advice.StabilizationSeconds; n > 0 && !w.Advice.Apply && !schemas.NeedsFloors(n) {
-		behavior := "  behavior: {scaleDown: {stabilizationWindowSeconds: %d}}\n"
-		if keda {
-			behavior = "  advanced: {horizontalPodAutoscalerConfig: {behavior: {scaleDown: {stabilizationWindowSeconds: %d}}}}\n"
-		}
-		fmt.Fprintf(&fields, behavior, n)
-	}
-	if fields.Len() > 0 {
-		add("", "merge", "spec:\n"+fields.String())
-	}
-	if n := w.Advice.CPUPercent; n > 0 && !w.Advice.Apply {
-		add("-target", "json", w.targetPatch(n))
-	}
-	return out
-}
-
-// targetPatch returns the JSON patch for a target CPU utilization in percent. A target in cores stays one.
-func (w *Workload) targetPatch(n int) string {
-	value, usual := fmt.Sprint(n), "/spec/metrics/0/resource/target/averageUtilization"
-	if w.of.scaler != nil && w.of.scaler.Absolute {
-		value, usual = amountOf(schemas.CPU, float64(n)/100*w.of.Requests[schemas.CPU]), "/spec/metrics/0/resource/target/averageValue"
-	}
-	if strings.HasPrefix(w.Autoscaler, "ScaledObject/") {
-		value, usual = fmt.Sprintf("%q", value), "/spec/triggers/0/metadata/value"
-	}
-	note := ""
-	if w.of.CPUField == "" {
-		note = "# CPU must be the first metric of the autoscaler: change the 0 if it is another one.\n"
-	}
-	return fmt.Sprintf("%s- {op: replace, path: %s, value: %s}\n", note, cmp.Or(w.of.CPUField, usual), value)
 }

@@ -1,97 +1,389 @@
-package report
+package report_test
 
 import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	jsonpatch "gopkg.in/evanphx/json-patch.v4"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
-	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/report"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-func TestAPatchSaysHowItIsApplied(t *testing.T) {
-	w := &Workload{Namespace: "shop", Name: "web", Autoscaler: "HorizontalPodAutoscaler/scaler", of: &workload{CPUField: "/spec/metrics/1/resource/target/averageUtilization"}}
-	if got := w.patches("advice"); len(got) > 0 {
-		t.Errorf("without advice the patches are %v", got)
+// deployment is that of web with some containers.
+func deployment(containers ...string) string {
+	return "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, namespace: maps}, spec: {template: {metadata: {labels: {app.kubernetes.io/name: atlas, app.kubernetes.io/component: tiles}}, " +
+		"spec: {containers: [" + strings.Join(containers, ", ") + "]}}}}"
+}
+
+// hpaOn is the autoscaler of web.
+func hpaOn(least int, metrics ...string) string {
+	return fmt.Sprintf("{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: scaler, namespace: maps}, "+
+		"spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minReplicas: %d, maxReplicas: 30, metrics: [%s]}}", least, strings.Join(metrics, ", "))
+}
+
+// kedaOn is a ScaledObject of web.
+func kedaOn(least int, triggers ...string) string {
+	return fmt.Sprintf("{apiVersion: keda.sh/v1alpha1, kind: ScaledObject, metadata: {name: scaler, namespace: maps}, "+
+		"spec: {scaleTargetRef: {name: web}, minReplicaCount: %d, maxReplicaCount: 30, triggers: [%s]}}", least, strings.Join(triggers, ", "))
+}
+
+func perPod(metric string, target int) string {
+	return fmt.Sprintf(`{type: Pods, pods: {metric: {name: %s}, target: {type: AverageValue, averageValue: "%d"}}}`, metric, target)
+}
+
+const (
+	onCPU = "{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 70}}}"
+	onApp = "{type: ContainerResource, containerResource: {name: cpu, container: app, target: {type: Utilization, averageUtilization: 70}}}"
+	app   = `{name: app, resources: {requests: {cpu: "2", memory: 4Gi}}}`
+	proxy = `{name: proxy, resources: {requests: {cpu: "2", memory: 4Gi}}}`
+)
+
+// written is a report with the files of its --write.
+type written struct {
+	report.Workload
+	said  string
+	files map[string]string
+}
+
+// write reports on web under some manifests.
+func write(t *testing.T, o cli.ReportOptions, manifests ...string) written {
+	t.Helper()
+	if manifests != nil {
+		o.HPA = saved(t, "all.yaml", "---\n# rendered\n"+strings.Join(manifests, "\n---\n# rendered\n"))
 	}
-	w.Advice = Advice{Text: "target 80 %", CPUPercent: 80, MinReplicas: 4, StabilizationSeconds: 900}
-	got := w.patches("advice")
-	want := map[string]any{
-		"patches/shop/web.yaml": map[string]any{"spec": map[string]any{
-			"minReplicas": 4., "behavior": map[string]any{"scaleDown": map[string]any{"stabilizationWindowSeconds": 900.}},
-		}},
-		"patches/shop/web-target.yaml": []any{map[string]any{"op": "replace", "path": w.of.CPUField, "value": 80.}},
+	o.Write, o.Output, o.Days, o.Protection = filepath.Join(t.TempDir(), "advice"), cli.JSONOutput, 14, "balanced"
+	var out, log strings.Builder
+	var r report.Report
+	if err := report.Run(t.Context(), o, cli.Console{Out: &out, Log: &log}); err != nil {
+		t.Fatal(err)
 	}
-	parsed := map[string]any{}
-	for name, text := range got {
-		var v any
-		if err := yaml.UnmarshalStrict([]byte(text), &v); err != nil {
-			t.Fatalf("%s: %v\n%s", name, err, text)
+	if err := json.Unmarshal([]byte(out.String()), &r); err != nil {
+		t.Fatal(err)
+	}
+	w := written{r.Workloads[0], strings.Join(r.Notes, "\n") + log.String(), map[string]string{}}
+	err := fs.WalkDir(os.DirFS(o.Write), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || name[0] == '.' {
+			return err
 		}
-		parsed[name] = v
-		how := map[bool]string{true: "json", false: "merge"}[strings.Contains(name, "target")]
-		if command := "# kubectl patch horizontalpodautoscaler scaler -n shop --type " + how + " --patch-file advice/" + name + "\n"; !strings.Contains(text, command) {
-			t.Errorf("%s lacks %s:\n%s", name, command, text)
+		data, err := os.ReadFile(filepath.Join(o.Write, name))
+		w.files[name] = string(data)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return w
+}
+
+var patchCommand = regexp.MustCompile(`(?m)^# kubectl patch (\w+) (\w+) -n maps --type json --patch-file `)
+
+// patched returns a manifest as JSON, after the patch for its kind if there is one.
+func (w *written) patched(manifest string) (string, error) {
+	object, err := yaml.YAMLToJSON([]byte(manifest))
+	for _, text := range w.files {
+		if m := patchCommand.FindStringSubmatch(text); m != nil && err == nil && strings.Contains(strings.ToLower(string(object)), `"kind":"`+m[1]+`","metadata":{"name":"`+m[2]+`"`) {
+			return patch(string(object), text)
 		}
 	}
-	if diff := cmp.Diff(want, parsed); diff != "" {
-		t.Errorf("patches (-want +got):\n%s", diff)
+	return string(object), err
+}
+
+func patch(object, ops string) (string, error) {
+	data, _ := yaml.YAMLToJSON([]byte(ops)) // the decoder refuses what is left
+	decoded, err := jsonpatch.DecodePatch(data)
+	if err != nil {
+		return "", err
+	}
+	if data, err = yaml.YAMLToJSON([]byte(object)); err == nil {
+		data, err = decoded.Apply(data)
+	}
+	if err == nil {
+		data, err = yaml.YAMLToJSON(data) // it sorts the keys
+	}
+	return string(data), err
+}
+
+// wantPatched checks that a manifest has some text after its patch.
+func (w *written) wantPatched(t *testing.T, manifest, want string) {
+	t.Helper()
+	if got, err := w.patched(manifest); err != nil || !strings.Contains(got, want) {
+		t.Errorf("%v, the patched object is %s\nwant %s\n%s\n%v", err, got, want, w.said, w.files)
 	}
 }
 
-func TestAPatchOfAScaledObjectHasItsOwnFields(t *testing.T) {
-	w := &Workload{Namespace: "shop", Name: "web", Autoscaler: "ScaledObject/web", of: &workload{}, Advice: Advice{CPUPercent: 80, MinReplicas: 4}}
-	got := w.patches(".")
-	if text := got["patches/shop/web.yaml"]; !strings.Contains(text, "minReplicaCount: 4\n") {
-		t.Errorf("the patch is\n%s", text)
+// idlePods has three pods that use a twentieth of their CPU. Rest is the end of each row.
+func idlePods(t *testing.T, header string, rest func(hour int) string) (o cli.ReportOptions) {
+	o.History = nineDaysEvery(t, 60, "time,cpu,replicas,"+header, func(at int, _ float64) string {
+		return fmt.Sprintf("%d,0.3,3,%s", at, rest((at-1767225600)/3600))
+	})
+	return o
+}
+
+const sizes = "cpu_request,memory_request,memory_peak,oom_kills"
+
+func always(rest string) func(int) string { return func(int) string { return rest } }
+
+// from returns the end of a row that changes in some hour.
+func from(hour int, before, after string) func(int) string {
+	return func(h int) string {
+		if h < hour {
+			return before
+		}
+		return after
 	}
-	if text := got["patches/shop/web-target.yaml"]; !strings.Contains(text, `path: /spec/triggers/0/metadata/value, value: "80"`) || !strings.Contains(text, "change the 0") {
-		t.Errorf("the patch of the target is\n%s", text)
+}
+
+func TestRequestsFallOnlyWithEvidenceAndTheirObject(t *testing.T) {
+	const (
+		halved = `"requests":{"cpu":"1","memory":"2Gi"}`
+		cpu    = `"requests":{"cpu":"1","memory":"4Gi"}`
+		same   = `"requests":{"cpu":"2","memory":"4Gi"}`
+		vpa    = "{kind: VerticalPodAutoscaler, metadata: {name: v, namespace: maps}, spec: {targetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, resourcePolicy: {containerPolicies: [{containerName: '*', controlledResources: [memory]}]}}}"
+	)
+	plain, last := always("2,4Gi,1Gi,0"), 9*24-6
+	for name, tt := range map[string]struct {
+		header     string
+		rest       func(int) string
+		manifests  []string // the workload first
+		want, said string
+	}{
+		"all is known":                            {sizes, plain, []string{deployment(app)}, halved, ""},
+		"a peak in the last hour":                 {sizes, from(9*24-1, "2,4Gi,1Gi,0", "2,4Gi,3500Mi,0"), []string{deployment(app)}, cpu, ""},
+		"a kill this morning":                     {sizes, from(last, "2,4Gi,1Gi,0", "2,4Gi,1Gi,1"), []string{deployment(app)}, cpu, "would save 6.00 GiB, but a container was OOM-killed"},
+		"no kills are counted since this morning": {sizes, from(last, "2,4Gi,1Gi,0", "2,4Gi,1Gi,"), []string{deployment(app)}, cpu, "OOM kills cannot be ruled out"},
+		"requests of yesterday":                   {sizes, from(8*24, "2,8Gi,1Gi,0", "2,4Gi,1Gi,0"), []string{deployment(app)}, same, "Run the report again after 16 January"},
+		"requests of last week":                   {sizes, from(24, "2,8Gi,1Gi,0", "2,4Gi,1Gi,0"), []string{deployment(app)}, halved, ""},
+		"a peak without its unit":                 {sizes, always("2,4Gi,3800,0"), []string{deployment(app)}, cpu, "Warning: web/web: its memory_peak of 3800 bytes"},
+		"a peak with its unit":                    {"cpu_request,memory_request,Memory peak (MiB),oom_kills", always("2,4Gi,2000,0"), []string{deployment(app)}, `"memory":"2500Mi"`, ""},
+		"a peak below the mean":                   {sizes + ",memory", always("2,4Gi,1Gi,0,7500Mi"), []string{deployment(app)}, `"memory":"3125Mi"`, ""},
+		"a limit": {sizes, always("2,4Gi,4400Mi,1"), []string{deployment(`{name: app, resources: {requests: {cpu: "2", memory: 4Gi}, limits: {memory: 5Gi}}}`)},
+			`"limits":{"memory":"5Gi"},"requests":{"cpu":"1","memory":"5118Mi"}`, ""},
+		"limits alone": {sizes, plain, []string{deployment(`{name: app, resources: {limits: {cpu: "2", memory: 4Gi}}}`)},
+			`"limits":{"cpu":"2","memory":"2Gi"},"requests":{"memory":"2Gi"}`, ""},
+		"a VerticalPodAutoscaler": {sizes, plain, []string{deployment(app), vpa}, same, "but a VerticalPodAutoscaler sets its requests"},
+		"another template":        {sizes, always("2,3Gi,1Gi,0"), []string{deployment(app)}, same, "the measured pods request 3Gi of memory, and container app of the template 4Gi"},
+		"whole pods":              {sizes, always("4,8Gi,1Gi,0"), []string{deployment(proxy, app)}, `"name":"app","resources":{` + same, "--file-label container=NAME"},
+		"one of two containers":   {sizes + ",component,container", always("2,4Gi,1Gi,0,web,app"), []string{deployment(proxy, app)}, same + `}},{"name":"app","resources":{"requests":{"cpu":"2","memory":"2Gi"}`, ""},
+		"an injected container":   {sizes + ",component,container", always("2,4Gi,1Gi,0,web,agent"), []string{deployment(app)}, same, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := write(t, idlePods(t, tt.header, tt.rest), append(tt.manifests, hpaOn(3, onCPU))...)
+			w.wantPatched(t, tt.manifests[0], tt.want)
+			if !strings.Contains(w.said, tt.said) {
+				t.Errorf("the notes lack %q:\n%s", tt.said, w.said)
+			}
+		})
+	}
+}
+
+func TestAPatchChangesTheMeasuredContainerAndFailsOnAnotherObject(t *testing.T) {
+	scaler := hpaOn(3, onApp)
+	w := write(t, idlePods(t, sizes, always("2,4Gi,1Gi,0")), deployment(proxy, app), scaler)
+	w.wantPatched(t, deployment(proxy, app), `"name":"proxy","resources":{"requests":{"cpu":"2","memory":"4Gi"}}},{"name":"app","resources":{"requests":{"cpu":"1","memory":"2Gi"}`)
+	w.wantPatched(t, scaler, `"maxReplicas":60`)
+	for _, changed := range []string{
+		deployment(app, proxy), deployment(proxy, strings.Replace(app, "4Gi", "6Gi", 1)), deployment(proxy, strings.Replace(app, "requests:", "limits: {memory: 4Gi}, requests:", 1)),
+		hpaOn(5, onApp), hpaOn(3, onCPU), strings.Replace(scaler, "metrics:", "behavior: {}, metrics:", 1),
+	} {
+		if got, err := w.patched(changed); err == nil {
+			t.Errorf("the patch applies to another object: %s", got)
+		}
+	}
+	if w.Recommended.SizedHours != w.Today.ReplicaHours/2 || w.files["apply/maps/web.sh"] == "" {
+		t.Errorf("the figures are %+v, and the files %v; want those of half the pods, and a script", w.Outcomes, w.files)
+	}
+}
+
+func TestQuantitiesAreComparedByValue(t *testing.T) {
+	manifest := deployment(`{name: app, resources: {requests: {cpu: 2000m, memory: 4096Mi}}}`)
+	w := write(t, idlePods(t, sizes, always("2,4294967296,1Gi,0")), manifest, hpaOn(3, onCPU))
+	w.wantPatched(t, deployment(app), `"memory":"2Gi"`) // as an API server has it
+	if got, err := patch(manifest, w.files["kustomize/sizes/maps/web-2-pods.json"]); err != nil || !strings.Contains(got, `"memory":"2Gi"`) {
+		t.Errorf("%v, the manifest becomes %s", err, got)
+	}
+}
+
+func TestWithoutItsObjectsARecommendationIsText(t *testing.T) {
+	owned := strings.Replace(deployment(app), "name: web,", "name: web, ownerReferences: [{kind: Map, name: m, controller: true}],", 1)
+	for _, manifests := range [][]string{nil, {hpaOn(3, onCPU)}, {owned, hpaOn(3, onCPU)}, {deployment(app), strings.Replace(hpaOn(3, onCPU), "name: scaler", "name: keda-hpa-web, ownerReferences: [{kind: ScaledObject, name: web, controller: true}]", 1)}} {
+		if w := write(t, idlePods(t, sizes, always("2,4Gi,1Gi,0")), manifests...); w.Size == nil || len(w.files) > 0 || !strings.Contains(w.said, "with --hpa") {
+			t.Errorf("%v: the size %+v has the files %v, and the notes\n%s", manifests, w.Size, w.files, w.said)
+		}
+	}
+}
+
+// requests has 30 a second at night, and 210 by day.
+func requests(t *testing.T) (o cli.ReportOptions) {
+	o.History = nineDaysEvery(t, 5, "time,load", func(at int, busy float64) string { return fmt.Sprintf("%d,%.2f", at, 30*busy) })
+	return o
+}
+
+func TestTheTargetOfALoadRisesOnlyWithAStatedCapacity(t *testing.T) {
+	o := requests(t)
+	w := write(t, o, hpaOn(2, perPod("hits", 14)))
+	if w.Advice.LoadTarget != 0 || !regexp.MustCompile(`target 16 would save \d+ % .* --load-per-pod`).MatchString(w.said) {
+		t.Errorf("without a capacity: %+v\n%s", w.Advice, w.said)
+	}
+	o.Load.LoadPerPod = ptr.To("30")
+	for scaler, want := range map[string]string{
+		hpaOn(2, perPod("hits", 14)): `"averageValue":"24"`,
+		kedaOn(2, `{type: datadog, metadata: {query: "sum:hits{*}.as_rate()", queryValue: "14", apiKey: secret}}`): `"queryValue":"24"`,
+	} {
+		w = write(t, o, scaler)
+		w.wantPatched(t, scaler, want)
+		if strings.Contains(fmt.Sprint(w.files), "secret") {
+			t.Errorf("the files have the key of a trigger: %v", w.files)
+		}
+	}
+	if w = write(t, o, hpaOn(2, perPod("hits", 24))); w.Advice.LoadTarget != 0 {
+		t.Errorf("after the advice was followed: %+v", w.Advice)
+	}
+}
+
+func TestAFileSaysWhichOfSeveralMetricsItHas(t *testing.T) {
+	o, scaler := requests(t), hpaOn(2, perPod("sessions", 900), perPod("hits", 14))
+	if w := write(t, o, scaler); !w.Advice.Skipped || !strings.Contains(w.Advice.Text, "--load-target") {
+		t.Errorf("without a target: %+v", w.Advice)
+	}
+	o.Triggers.Target, o.Load.LoadPerPod = 14, ptr.To("35")
+	w := write(t, o, scaler)
+	if alone := write(t, o, hpaOn(2, perPod("hits", 14))); w.Today != alone.Today {
+		t.Errorf("today is %+v, want %+v", w.Today, alone.Today)
+	}
+	w.wantPatched(t, scaler, `"averageValue":"900","type":"AverageValue"}},"type":"Pods"},{"pods":{"metric":{"name":"hits"},"target":{"averageValue":"28"`)
+	if text := w.files["policies/maps/web.yaml"]; !strings.Contains(text, `loadPerPod: "2.500"`) {
+		t.Errorf("the policy must count in pods, as an installation does for several metrics:\n%s", text)
+	}
+}
+
+func TestAPolicyHasTheNamesOfTheLabelsAndItsQuery(t *testing.T) {
+	o, scaler := requests(t), kedaOn(1, "{type: nsq, metadata: {topic: mail}}")
+	o.Load.LoadPerPod = ptr.To("20")
+	w := write(t, o, scaler)
+	if text := w.files["policies/maps/web.yaml"]; !strings.Contains(text, "# web: the labels") || !strings.Contains(text, "add load:") || !strings.Contains(w.said, "Warning: the policy of maps/web") {
+		t.Errorf("the policy must ask for names and query:\n%s\n%s", text, w.said)
+	}
+	o.Load.Load = ptr.To(`sum(rate(mails_total{app="$workload"}[2m]))`)
+	text := write(t, o, scaler, deployment(app)).files["policies/maps/atlas.yaml"]
+	if strings.Contains(text, "#") || !strings.Contains(text, "name: tiles") || !strings.Contains(text, `load: sum(rate(mails_total{app="web"}[2m]))`) {
+		t.Errorf("the policy is\n%s", text)
+	}
+}
+
+func TestWhatNeedsFloorsIsInThePolicyAndInNoPatch(t *testing.T) {
+	var o cli.ReportOptions
+	o.History = nineDays(t, "time,cpu,cpu_request", func(at int, busy float64) string { return fmt.Sprintf("%d,%.3f,0.5", at, busy) })
+	o.Autoscaler.PeakUtilization = ptr.To[int32](110)
+	w := write(t, o, hpaOn(2, onCPU))
+	if text := w.files["policies/maps/web.yaml"]; len(w.files) != 1 || !strings.Contains(text, "tuning: apply") || !strings.Contains(text, "peakUtilization: 110") || w.Recommended.BadMinutes != w.Advised.BadMinutes {
+		t.Errorf("%+v with the files %v", w.Workload, w.files)
 	}
 }
 
 func TestATargetInCoresStaysInCores(t *testing.T) {
-	for manifest, want := range map[string]string{
-		`{apiVersion: keda.sh/v1alpha1, kind: ScaledObject, metadata: {name: web}, spec: {scaleTargetRef: {name: web},
-			triggers: [{type: cpu, metricType: AverageValue, metadata: {value: 350m}}]}}`: `path: /spec/triggers/0/metadata/value, value: "400m"}`,
-		`{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9,
-			metrics: [{type: Resource, resource: {name: cpu, target: {type: AverageValue, averageValue: 350m}}}]}}`: `path: /spec/metrics/0/resource/target/averageValue, value: 400m}`,
+	var o cli.ReportOptions
+	o.History = nineDaysEvery(t, 5, "time,cpu,cpu_request", func(at int, busy float64) string { return fmt.Sprintf("%d,%.3f,0.5", at, busy) })
+	for scaler, want := range map[string]string{
+		kedaOn(2, "{type: cpu, metricType: AverageValue, metadata: {value: 350m}}"):                           `"value":"400m"`,
+		hpaOn(2, "{type: Resource, resource: {name: cpu, target: {type: AverageValue, averageValue: 350m}}}"): `"averageValue":"400m"`,
 	} {
-		var o unstructured.Unstructured
-		if err := yaml.Unmarshal([]byte(strings.ReplaceAll(manifest, "\t", " ")), &o); err != nil {
-			t.Fatal(err)
-		}
-		scalers, of := cluster.NewAutoscalers(), &workload{Requests: schemas.Requests{schemas.CPU: .5}}
-		if o.GetKind() == "ScaledObject" {
-			scalers.Add(cluster.ScaledObjectResource, &o)
+		if w := write(t, o, scaler); !w.Advice.Apply {
+			w.wantPatched(t, scaler, want)
 		} else {
-			scalers.Add(cluster.HPAResource, &o)
-		}
-		of.scaledBy(scalers.Describe(scalers.Targets()[0], of.Requests))
-		w := &Workload{Name: "web", Autoscaler: of.Autoscaler, of: of, Advice: Advice{CPUPercent: 80}}
-		if text := w.patches(".")["patches/web-target.yaml"]; !strings.Contains(text, want) {
-			t.Errorf("the patch is\n%s\nwant %s", text, want)
+			t.Errorf("an installation cannot set a target in cores, but the advice is %q", w.Advice.Text)
 		}
 	}
 }
 
-func TestWhatNeedsFloorsIsBorrowed(t *testing.T) {
-	capacity, folder := int32(150), filepath.Join(t.TempDir(), "out")
-	r := Report{Workloads: []Workload{{
-		Namespace: "shop", Name: "web", Autoscaler: "HorizontalPodAutoscaler/web",
-		of:     &workload{ID: schemas.ComponentID{Namespace: "shop", Service: "store", Component: "web"}, capacity: &capacity},
-		Advice: Advice{SelfScaling: true, Apply: true, CPUPercent: 80, StabilizationSeconds: 60},
-	}}}
-	if policies, patches, err := r.writeFiles(folder, "balanced"); policies != 1 || patches != 0 || err != nil {
-		t.Fatalf("%d policies and %d patches, %v; want a policy alone", policies, patches, err)
+func TestAWorkloadThatGetsNoFloorIsNotSwitchedOn(t *testing.T) {
+	o, scaler := requests(t), kedaOn(1, "{type: nsq, metadata: {}}")
+	o.Load.LoadPerPod = ptr.To("20")
+	for _, other := range []string{
+		strings.Replace(scaler, "triggers:", "idleReplicaCount: 0, triggers:", 1),
+		strings.Replace(scaler, "name: scaler,", "name: scaler, annotations: {autoscaling.keda.sh/paused: 'true'},", 1),
+	} {
+		if w := write(t, o, other); !w.Advice.Skipped || len(w.files) > 0 {
+			t.Errorf("%s: %+v", other, w.Advice)
+		}
 	}
-	data, err := os.ReadFile(filepath.Join(folder, "policies", "shop", "store.yaml"))
-	if text := string(data); err != nil || !strings.Contains(text, "tuning: apply") || !strings.Contains(text, "peakUtilization: 150") {
-		t.Errorf("the policy is %s, %v; want tuning: apply and the stated capacity", text, err)
+}
+
+func TestScalingToZeroIsTheSameFromFlagsAndManifests(t *testing.T) {
+	var o cli.ReportOptions
+	o.History = nineDaysEvery(t, 5, "time,load,replicas", func(at int, busy float64) string {
+		if busy < 2 {
+			return fmt.Sprintf("%d,,0", at)
+		}
+		return fmt.Sprintf("%d,%.2f,10", at, 20*busy)
+	})
+	want := write(t, o, kedaOn(0, `{type: prometheus, metadata: {query: "sum(rate(hits_total[2m]))", threshold: "15"}}`))
+	o.Triggers = schemas.Triggers{Target: 15}
+	for _, least := range []*int32{nil, ptr.To[int32](0)} {
+		o.Autoscaler.MinReplicas, o.Autoscaler.MaxReplicas = least, ptr.To[int32](30)
+		if w := write(t, o); w.Days != 2 || w.MinReplicas != 0 || w.Today != want.Today {
+			t.Errorf("%+v, want %+v", w.Workload, want.Today)
+		}
+	}
+}
+
+func TestATargetForALoadNeedsItsColumn(t *testing.T) {
+	o := cli.ReportOptions{UsageOptions: cli.UsageOptions{Days: 14, Triggers: schemas.Triggers{Target: 15}}}
+	o.History = nineDaysEvery(t, 60, "time,value", func(at int, busy float64) string { return fmt.Sprintf("%d,%.2f", at, busy) })
+	if err := report.Run(t.Context(), o, cli.Console{}); !strings.Contains(fmt.Sprint(err), "need a column called load") {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestWarningsReachStandardErrorInEachFormat(t *testing.T) {
+	o := cli.ReportOptions{UsageOptions: cli.UsageOptions{Days: 14}, Protection: "balanced"}
+	o.History = nineDaysEvery(t, 60, "time,cpu,replicas,cpu_request", func(at int, _ float64) string { return fmt.Sprintf("%d,900,2,1", at) })
+	for _, o.Output = range []string{cli.TableOutput, cli.CSVOutput, cli.JSONOutput} {
+		var out, log, other strings.Builder
+		err := report.Run(t.Context(), o, cli.Console{Out: &out, Log: &log})
+		if err == nil {
+			err = report.Replay(t.Context(), cli.ReplayOptions{UsageOptions: o.UsageOptions, Protection: "balanced", Output: o.Output, Targets: []int{60}}, cli.Console{Out: &out, Log: &other})
+		}
+		if err != nil || !strings.Contains(log.String(), "millicores") || !strings.Contains(other.String(), "millicores") {
+			t.Errorf("%s: %v, standard error has %q and %q", o.Output, err, &log, &other)
+		}
+	}
+}
+
+// The clocks of Lisbon go forward on the last day but one, and people still begin at nine.
+func TestFloorsFollowTheTimeZoneAndTheCalendar(t *testing.T) {
+	const first = 1774051200 // 21 March 2026
+	rows := "time,cpu,cpu_request"
+	for m := 0; m < 10*1440; m += 5 {
+		local, cores := m, 1+float64(m%15)/100
+		if m >= 8*1440+60 {
+			local += 60
+		}
+		if hour := local / 60 % 24; hour >= 9 && hour < 17 {
+			cores += 8
+		}
+		rows += fmt.Sprintf("\n%d,%.2f,0.5", first+60*m, cores)
+	}
+	var o cli.ReportOptions
+	o.History = saved(t, "web.csv", rows)
+	utc := write(t, o, hpaOn(2, onCPU))
+	o.Zones = []string{"Europe/Lisbon"}
+	local := write(t, o, hpaOn(2, onCPU))
+	if utc.SelfScaling.BadMinutes == 0 || local.SelfScaling.BadMinutes != 0 {
+		t.Errorf("floors leave %d bad minutes by UTC and %d by local time, want some and none", utc.SelfScaling.BadMinutes, local.SelfScaling.BadMinutes)
+	}
+	o.Calendars = []string{saved(t, "sale.ics", "BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nUID:1\r\nSUMMARY:Sale\r\nDTSTART:20260329T020000Z\r\nDTEND:20260329T040000Z\r\nEND:VEVENT\r\n"+
+		"BEGIN:VEVENT\r\nUID:2\r\nSUMMARY:Sale\r\nDTSTART:20260330T080000Z\r\nDTEND:20260330T100000Z\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n")}
+	if marked := write(t, o, hpaOn(2, onCPU)); marked.SelfScaling.BadMinutes == 0 {
+		t.Error("an event that was quiet the first time must be forecast as quiet the second time")
 	}
 }

@@ -12,7 +12,7 @@
 
   const number = v => Math.round(v).toLocaleString('en');
   const unit = report.priced ? 'cost' : 'replica-hours';
-  const cost = o => (report.priced ? o.cost ?? 0 : o.replicaHours);
+  const cost = o => (report.priced ? o.cost ?? 0 : o.sizedHours ?? o.replicaHours);
   const change = (v, from) => (from ? Math.round(100 * (v / from - 1)) : 0);
   const signed = p => (p === 0 ? 'same' : `${p > 0 ? '+' : '\u2212'}${Math.abs(p)} %`);
   const colour = p => (p < 0 ? 'good' : p > 0 ? 'bad' : '');
@@ -31,7 +31,7 @@
   // few is the number of minutes below which a change in percent says nothing.
   const few = 20;
 
-  const groups = [['today', 'HPA today'], ['selfScaling', 'with self-scaling'], ['advised', 'and as advised']];
+  const groups = [['today', 'HPA today'], ['selfScaling', 'floors only'], ['recommended', 'as recommended']];
 
   function cells(w) {
     return groups.flatMap(([key, name]) => {
@@ -49,10 +49,10 @@
       node('thead', {},
         node('tr', {}, node('td'), node('td'), groups.map(([, name]) => node('th', {colspan: 2, scope: 'colgroup'}, name)), node('td')),
         node('tr', {}, node('th', {class: 'left', scope: 'col'}, 'workload'), node('th', {class: 'left', scope: 'col'}, 'HPA'),
-          groups.flatMap(() => [node('th', {scope: 'col'}, 'bad minutes'), node('th', {scope: 'col'}, unit)]), node('th', {class: 'left', scope: 'col'}, 'advice'))),
+          groups.flatMap(() => [node('th', {scope: 'col'}, 'bad minutes'), node('th', {scope: 'col'}, unit)]), node('th', {class: 'left', scope: 'col'}, 'recommendation'))),
       node('tbody', {}, report.workloads.map((w, i) => node('tr', {},
         node('th', {scope: 'row'}, report.mornings[i].need ? node('a', {href: `#w${i}`}, report.mornings[i].label) : report.mornings[i].label),
-        node('td', {class: 'left', 'data-label': 'HPA'}, report.mornings[i].settings), cells(w), node('td', {class: 'advice', 'data-label': 'advice'}, w.advice.text)))),
+        node('td', {class: 'left', 'data-label': 'HPA'}, report.mornings[i].settings), cells(w), node('td', {class: 'advice', 'data-label': 'recommendation'}, w.advice.text, w.size ? `; ${w.size.text}` : '')))),
       node('tfoot', {}, node('tr', {}, node('th', {scope: 'row', class: 'left'}, 'total'), node('td'), cells(report.total), node('td')))));
   }
 
@@ -114,13 +114,13 @@
     const match = w.match === undefined ? null : node('span', {class: 'muted'}, `replay and reality agree in ${w.match} % of the minutes`);
     return node('section', {class: 'card', id: `w${i}`, tabindex: -1},
       node('header', {}, node('h3', {}, m.label), node('span', {class: 'muted'}, m.settings), node('span', {}, w.advice.text), match),
-      node('p', {class: 'muted'}, `${date(m.start * 1000, {weekday: 'long'})}, the worst six hours: ${minutes(m.badToday)} today, ${number(m.badAdvised)} with self-scaling and its advice.`),
-      node('div', {class: 'charts'}, chart('HPA today', m, m.today), chart('With self-scaling, as advised', m, m.advised, m.floor)));
+      node('p', {class: 'muted'}, `${date(m.start * 1000, {weekday: 'long'})}, the worst six hours: ${minutes(m.badToday)} today, ${number(m.badAdvised)} with floors and nightly tuning.`),
+      node('div', {class: 'charts'}, chart('HPA today', m, m.today), chart('With floors and nightly tuning', m, m.advised, m.floor)));
   }
 
   const assumed = [
     'A minute is bad if the pods that are Ready request less than the demand. Minutes that not even maxReplicas could serve are not counted.',
-    'Each day is judged with the settings that the week before it had shown. No setting is judged by the days that it comes from.',
+    'Floors and nightly tuning come from the week before each day. A recommended change to a manifest comes from the last week, and is simulated on all days.',
     'The load is spread evenly over the Ready pods, pods always fit on a node, and all of a workload need the same time to start.',
     'Usage is taken for the demand. A pod that was throttled would have used more.',
     ...(report.priced ? ['The cost is that of what the pods request. Nodes that stay cost as much as before.'] : []),
@@ -129,7 +129,7 @@
   document.getElementById('report').replaceChildren(
     node('h1', {}, 'What self-scaling would have saved and cost'),
     node('p', {class: 'muted'}, `${report.days} ${report.days === 1 ? 'day' : 'days'} of ${report.workloads.length} workloads, ${date(report.from)} to ${date(Date.parse(report.to) - 6e4, {year: 'numeric'})} (UTC), from ${report.source}`),
-    report.total.today.replicaHours === 0 ? node('p', {}, report.conclusion[0]) : node('dl', {class: 'tiles'}, tile('HPA today', report.total.today), tile('With self-scaling and its advice', report.total.advised), tile('An HPA alone, tuned as often and as well', report.total.tunedHPA)),
+    report.total.today.replicaHours === 0 ? node('p', {}, report.conclusion[0]) : node('dl', {class: 'tiles'}, tile('HPA today', report.total.today), tile('As recommended', report.total.recommended), tile('An HPA alone, tuned each night', report.total.tunedHPA)),
     node('h2', {}, 'Workloads'), table(),
     node('h2', {}, report.workloads.length > 100 ? 'The worst mornings' : 'The worst morning of each workload'), key(), ...report.workloads.map(workload).filter(Boolean),
     node('h2', {}, 'What is assumed'), node('ul', {}, assumed.map(a => node('li', {}, a))));

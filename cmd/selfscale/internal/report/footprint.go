@@ -1,0 +1,164 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"regexp"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/self-scaling/self-scaling/autoscaler/savings"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
+	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// footprint is what is known of the size of a workload's pods. Without requests, they get no advice.
+type footprint struct {
+	pod       savings.Pod
+	main      string // the container that may change, or "" if its name is unknown
+	gpus      float64
+	sharesGPU bool
+	// doubt says why no request may change, and settling why none may fall yet. Both say what would help.
+	doubt, settling string
+}
+
+// containers has what was measured of those of a pod, by their names. The name "" stands for the whole pod.
+type containers = map[string]*prometheus.Container
+
+// gpuShare matches the resources for parts of a GPU, such as nvidia_com_mig_1g_5gb.
+var gpuShare = regexp.MustCompile(`_mig_|gpu.`)
+
+// measure gives the workloads their footprints up to now. Only a price for GPUs cannot do without them.
+func (in *input) measure(ctx context.Context, source *prometheus.Source, now time.Time) {
+	all, err := source.Containers(ctx, now.Add(in.From.Sub(in.To)), now)
+	if err == nil && source.Lacking() != "" {
+		all, err = nil, errors.New("the answers of the server may lack a peak")
+	}
+	if in.unmeasured = err; err != nil {
+		in.Notes = append(in.Notes, fmt.Sprintf("There is no advice on the size of pods: %v.", err))
+	}
+	for _, w := range in.Workloads {
+		for _, name := range slices.Sorted(maps.Keys(all[w.ID])) {
+			c := all[w.ID][name]
+			w.gpus += c.GPUs
+			for _, r := range slices.Sorted(maps.Keys(c.Requests)) {
+				if gpuShare.MatchString(string(r)) {
+					w.sharesGPU = true
+					in.Notes = append(in.Notes, fmt.Sprintf("%s requests %s, which is a part of a GPU. It has a price only if --gpu-request says which part, such as 0.5.", w.label(), cluster.Printable(string(r))))
+				}
+			}
+			if w.object == nil && w.autoscaler != nil && w.autoscaler.Partial && len(all[w.ID]) == 1 {
+				w.object = onlyContainer(w.ref, name, c)
+			}
+		}
+		w.fit(all[w.ID], now)
+	}
+}
+
+// onlyContainer returns the workload of pods with one container, as kube-state-metrics describes it. That
+// container is not injected, and is the first one of the template. It returns nil if that is not
+// enough for a patch.
+func onlyContainer(ref cluster.Ref, name string, c *prometheus.Container) *manifests.Object {
+	resources := map[string]any{}
+	for list, amounts := range map[string]schemas.Requests{"requests": c.Requests, "limits": c.Limits} {
+		for r, v := range amounts {
+			if !slices.Contains(schemas.PodResources(), r) {
+				return nil // kube-state-metrics does not spell its name as the template does
+			}
+			_ = unstructured.SetNestedField(resources, amountOf(r, v), list, string(r)) // it has only maps
+		}
+	}
+	o := &unstructured.Unstructured{Object: map[string]any{"kind": ref.Kind, "metadata": map[string]any{"name": ref.Name}}}
+	_ = unstructured.SetNestedSlice(o.Object, []any{map[string]any{"name": name, "resources": resources}}, "spec", "template", "spec", "containers") // as above
+	out, err := manifests.NewWorkload(o)
+	if err != nil || ref.Kind != "Deployment" && ref.Kind != "StatefulSet" {
+		return nil
+	}
+	out.Partial = true
+	return out
+}
+
+// fit chooses the container whose requests may change: the one that the autoscaler names, or else the one
+// of the pod template that requests the most CPU. Now is the end of the measurements.
+func (w *workload) fit(measured containers, now time.Time) {
+	var c *prometheus.Container
+	for _, name := range slices.Sorted(maps.Keys(measured)) {
+		x, injected := measured[name], name != "" && w.object != nil && w.object.Container(name) < 0
+		if !injected && (c == nil || name == w.Container || w.main != w.Container && x.Requests[schemas.CPU] > c.Requests[schemas.CPU]) {
+			w.main, c = name, x
+		}
+	}
+	if c == nil {
+		return
+	}
+	w.main = cmp.Or(w.main, w.Container)
+	w.pod = savings.Pod{Requests: c.Requests, Limits: c.Limits, MemoryPeak: c.MemoryPeak, NeverKilled: c.Watched && !c.Killed, Killed: c.Killed}
+	w.pod.KeepsCPU = w.scaler != nil && w.scaler.Absolute || w.Container != "" && w.main != w.Container
+	if until := c.Resized.Add(week); until.After(now) {
+		w.settling = fmt.Sprintf("its requests have changed within the last week. Run the report again after %s", until.UTC().Format("2 January"))
+	}
+	switch cpu := c.Requests[schemas.CPU]; {
+	case w.scaler != nil && w.scaler.Vertical:
+		w.doubt = "a VerticalPodAutoscaler sets its requests. Leave them to it, or set its updateMode to Off"
+	case w.object != nil:
+		w.doubt = w.compare()
+	case len(measured) > 1 && w.Container == "":
+		w.doubt = "its pods have several containers, and only its manifest shows which are injected. Pass the manifest with --hpa"
+	case cpu > 0 && c.Limits[schemas.CPU] == cpu && c.Limits[schemas.Memory] == 0:
+		w.doubt = "its pods may be of the QoS class Guaranteed. Pass its manifest with --hpa"
+	}
+}
+
+// compare completes the pod from the template. It returns a doubt if the two are not the same.
+func (w *workload) compare() (doubt string) {
+	spec := &w.object.Template.Spec
+	if w.main == "" && len(spec.Containers) == 1 {
+		w.main = spec.Containers[0].Name
+	}
+	i := w.object.Container(w.main)
+	if i < 0 {
+		return "the usage is that of whole pods, which have several containers. Select the rows of one with --file-label container=NAME"
+	}
+	if spec.Resources != nil {
+		return "its pods have resources of their own, which are not resized. Change them by hand"
+	}
+	requests, limits := w.object.Resources(i)
+	for _, r := range schemas.PodResources() {
+		if had := w.pod.Requests[r]; had > 0 && math.Abs(requests[r]-had) > had/100 {
+			return fmt.Sprintf("the measured pods request %s of %s, and container %s of the template %s. Report on the usage of that template",
+				amountOf(r, had), r, cluster.Printable(w.main), amountOf(r, requests[r]))
+		}
+		limits[r] = cmp.Or(limits[r], w.pod.Limits[r]) // a LimitRange may add one
+	}
+	w.pod.Requests, w.pod.Limits = requests, limits
+	// The usage of one container does not show what an autoscaler of whole pods would do.
+	if w.Container == "" && w.Requests[schemas.CPU] < .99*cluster.PodRequests(spec)[schemas.CPU] {
+		w.pod.KeepsCPU = true
+	}
+	return ""
+}
+
+// proven returns the pod with the changes that there is evidence for, and the rule that holds others back, or "".
+func (f *footprint) proven() (p savings.Pod, rule string) {
+	switch p = f.pod; {
+	case f.doubt != "":
+		p.KeepsCPU, p.MemoryPeak = true, 0
+		return p, f.doubt
+	case f.settling != "":
+		p.KeepsCPU, p.NeverKilled = true, false
+		return p, f.settling
+	case p.Killed:
+		return p, "a container was OOM-killed. Run the report again when its days have no kill"
+	case !p.NeverKilled:
+		return p, "OOM kills cannot be ruled out up to now. That needs the restarts of containers with their reasons in Prometheus, or the column oom_kills in a file"
+	}
+	return p, ""
+}
