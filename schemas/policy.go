@@ -95,6 +95,8 @@ type Policy struct {
 	// MaxStep is the largest rise of the floor in one decision, in replicas. 0 means
 	// no limit except the bounds.
 	MaxStep int32 `json:"maxStep"`
+	// ScaleUp is the pace at which the user's autoscaler lets a floor rise. It is nil for any pace.
+	ScaleUp *ScaleUpLimit `json:"scaleUp,omitempty"`
 	// Announced are the floors that people announce.
 	Announced Announcements `json:"announced,omitempty"`
 	// Ignored are the periods whose usage must not be learned from.

@@ -130,6 +130,8 @@ type Policy struct {
 	Hold         string  `json:"hold" doc:"The time for which a floor is not lowered" example:"0s"`
 	MaxStep      int32   `json:"maxStep" doc:"The largest rise of the floor in one decision, in replicas; 0 means no limit except the bounds"`
 
+	ScaleUp *schemas.ScaleUpLimit `json:"scaleUp,omitempty" doc:"The pace at which the floor may rise, from behavior.scaleUp of the autoscaler; absent if that sets no limit. Without pods and percent, it may not rise"`
+
 	Load       string           `json:"load,omitempty" doc:"The Prometheus query for the work that arrives"`
 	LoadPerPod string           `json:"loadPerPod,omitempty" doc:"The load that one pod serves, if it is stated"`
 	MaxWait    schemas.Duration `json:"maxWait,omitempty" doc:"The time for which work may wait, if it is stated"`
@@ -153,7 +155,7 @@ func NewPolicy(p *schemas.Policy) Policy {
 		CPUUtilizationFrom: p.CPUUtilizationFrom, MemoryUtilizationFrom: p.MemoryUtilizationFrom, PeakUtilizationFrom: p.PeakUtilizationFrom,
 		Quantile: percent(p.Quantile), QuantileFrom: p.QuantileFrom, Protection: p.Protection, Budget: percent(p.Budget), Tuning: p.Tuning, MaxTarget: percent(p.MaxTarget), TunedTarget: percent(p.TunedTarget), TunedWindow: p.TunedWindow,
 		CPULimit: percent(p.CPULimit), Capacity: p.Capacity(schemas.CPU).String(),
-		LeadTime: p.LeadTime.String(), Hold: p.Hold.String(), MaxStep: p.MaxStep, Announced: p.Announced, Ignored: p.Ignored, CreateHPA: p.CreateHPA,
+		LeadTime: p.LeadTime.String(), Hold: p.Hold.String(), MaxStep: p.MaxStep, ScaleUp: p.ScaleUp, Announced: p.Announced, Ignored: p.Ignored, CreateHPA: p.CreateHPA,
 		Load: p.Load, LoadPerPod: p.LoadPerPod, MaxWait: p.MaxWait, MetricKind: p.MetricKind, Queue: p.Queue,
 	}
 }

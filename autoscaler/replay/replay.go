@@ -336,7 +336,8 @@ func (t *Totals) Count(m *Minute) {
 
 // Run replays a workload from a whole minute on, for as many minutes as there are floors.
 // Each floor is the least number of replicas from the beginning of its minute on; one that
-// is below the workload's own minReplicas has no effect. Each is called after every minute
+// is below the workload's own minReplicas has no effect, and they rise no faster than
+// [ScaleUpLimit] allows. Each is called after every minute
 // if it is not nil. The Minute is its own only during the call.
 func Run(c Config, w *Workload, start time.Time, floors []int32, each func(*Minute)) (Totals, error) {
 	return RunLive(c, w, start, floors, nil, each)
@@ -365,12 +366,18 @@ func RunFunc(c Config, w *Workload, start time.Time, minutes int, floors func(mi
 		return Totals{}, err
 	}
 	var held int32
+	var pace floor.Pace
+	limit := ScaleUpLimit(w.Behavior)
 	for i := range minutes {
 		planned, live := floors(i)
 		planned = min(max(planned, w.MinReplicas), w.MaxReplicas)
-		m.spec.MinReplicas = floor.Higher(planned, held, w.MaxReplicas)
-		held = live
-		minute := m.next(floor.Higher(planned, held, w.MaxReplicas))
+		early, late := floor.Higher(planned, held, w.MaxReplicas), floor.Higher(planned, live, w.MaxReplicas)
+		if limit != nil {
+			early = pace.Step(limit, m.spec.MinReplicas, early, m.replicas, m.Now())
+			late = pace.Step(limit, early, late, m.replicas, m.Now().Add(LiveDelay))
+		}
+		m.spec.MinReplicas, held = early, live
+		minute := m.next(late)
 		if each != nil {
 			each(minute)
 		}

@@ -17,11 +17,11 @@ func Announce(d *schemas.Decision) {
 	case schemas.NotManaged, schemas.InvalidPolicy, schemas.TargetNotScalable, schemas.NoAutoscaler:
 		return
 	}
-	highest, first := announcedIn(d, d.From, d.To)
+	highest, first := announcedAhead(d, d.From, d.To, d.To.Add(-d.Policy.LeadTime))
 	moves := d.Moves
 	for i := range moves {
 		m := &moves[i]
-		n, _ := announcedIn(d, m.From, m.From.Add(Covered(d.Policy.LeadTime)))
+		n, _ := announcedAhead(d, m.From, m.From.Add(Covered(d.Policy.LeadTime)), m.From.Add(MoveEvery))
 		m.MinReplicas = max(m.MinReplicas, min(n, d.Policy.MaxReplicas))
 	}
 	if highest <= d.MinReplicas {
@@ -32,6 +32,9 @@ func Announce(d *schemas.Decision) {
 		amount += " (" + first.Amount() + ")"
 	}
 	message := fmt.Sprintf("at least %s, announced: %s, until %s %s", amount, first.Name, first.End.Format("15:04"), cmp.Or(first.TimeZone, "UTC"))
+	if !first.Start.Before(d.To) {
+		message += ", on the way there at the pace of behavior.scaleUp"
+	}
 	before, floor := d.MinReplicas, max(d.MinReplicas, min(highest, d.Policy.MaxReplicas))
 	if floor < highest {
 		message += fmt.Sprintf(", limited to %d, because maxReplicas is %d", floor, d.Policy.MaxReplicas)
@@ -46,6 +49,24 @@ func Announce(d *schemas.Decision) {
 	if floor > before {
 		d.Reason = schemas.FloorAnnounced
 	}
+}
+
+// announcedAhead is [announcedIn] with the [Ramp] to later announcements, for a floor that lasts until an instant.
+func announcedAhead(d *schemas.Decision, from, to, until time.Time) (int32, schemas.Occurrence) {
+	highest, first := announcedIn(d, from, to)
+	var most int32
+	var later schemas.Occurrence
+	early := Ramp(d.Policy.ScaleUp, d.Policy.MaxReplicas, until, func(at time.Time) int32 {
+		n, o := announcedIn(d, at, at.Add(Covered(d.Policy.LeadTime)))
+		if n > most {
+			most, later = n, o
+		}
+		return n
+	})
+	if early > highest {
+		return early, later
+	}
+	return highest, first
 }
 
 // announcedIn returns the highest number of replicas that is announced for a part of [from, to).

@@ -108,6 +108,15 @@ func window(f *schemas.Forecast, from, to time.Time) schemas.Forecast {
 	return part
 }
 
+// need returns the demand of the decision that counts at an instant, or 0 if it is unknown.
+func (o *Outlook) need(at time.Time) int32 {
+	i := int(at.Sub(o.last.Time)/o.interval) - 1
+	if i >= len(o.pods) || math.IsNaN(o.pods[i]) {
+		return 0
+	}
+	return Ceil(o.pods[i], 1)
+}
+
 // Floors returns the floors of the next decisions, as far as forecasts and announcements
 // reach. It returns nil if nothing is known of the future.
 func (o *Outlook) Floors() []int32 {
@@ -134,7 +143,7 @@ func (o *Outlook) Floors() []int32 {
 		d.PreviousReplicas, d.PreviousSince = standing(&previous, d.Policy.Mode, d.Time)
 		if n := o.pods[i]; !math.IsNaN(n) {
 			d.Demands = []schemas.Demand{{Usage: n, Request: 1, Utilization: 1, Replicas: Ceil(n, 1)}}
-			d.Reason, d.MinReplicas = schemas.FloorKept, limited(&d, d.Demands[0].Replicas)
+			d.Reason, d.MinReplicas = schemas.FloorKept, limited(&d, max(d.Demands[0].Replicas, Ramp(d.Policy.ScaleUp, d.Policy.MaxReplicas, d.Time.Add(o.interval), o.need)))
 		}
 		Announce(&d)
 		d.Applied = true

@@ -35,6 +35,8 @@
 // If the controller changes floors between runs, the time until the next decision has several
 // parts, and each has a floor of its own: see [MoveEvery].
 //
+// Under scale-up policies of the user, a floor begins to rise earlier: see [Ramp].
+//
 // If an input is unknown or not plausible, the floor is released: the operator's own
 // minReplicas holds. An unknown value is left out, and never counts as 0.
 package replicas
@@ -191,6 +193,7 @@ func Plan(in Input) schemas.Decision {
 	}
 
 	course := newCourse(&in, &d)
+	var sources []source
 	requested := false
 	reason, problem := schemas.NoForecast, "no resource has a forecast"
 	for _, r := range schemas.Resources() {
@@ -215,8 +218,10 @@ func Plan(in Input) schemas.Decision {
 			continue
 		}
 		if len(course) > 0 {
-			demands = course.add(&d, in.besideLive(&d, r), request, in.Idle[r], d.From.Add(in.Interval))
+			f = in.besideLive(&d, r)
+			demands = course.add(&d, f, request, in.Idle[r], d.From.Add(in.Interval))
 		}
+		sources = append(sources, source{f, request, in.Idle[r]})
 		rest(&d, demands, in.Idle[r])
 		d.Demands = append(d.Demands, demands...)
 		for _, demand := range demands {
@@ -247,6 +252,7 @@ func Plan(in Input) schemas.Decision {
 		after, why := limit(&d, name, before)
 		clamp(&d, name, before, after, why)
 	}
+	riseEarly(&d, course, sources, d.From.Add(in.Interval))
 	top := d.Policy.MaxReplicas
 	if most, ok := everNeeded(&d, in.Highest); ok && !classic {
 		top = min(top, max(most, d.Policy.MinReplicas))

@@ -217,6 +217,17 @@ func (r *Review) multiples(level, times float64, besideLive bool) []int32 {
 	if paced {
 		every, covered = schemas.DefaultStep, schemas.DefaultStep+p.lead()
 	}
+	need := func(at time.Time) (most int32) {
+		for resource, f := range newest {
+			if peak, _, _, ok := f.PeakWithin(level, at, at.Add(covered)); ok && perPod[resource] > 0 {
+				if n := replicas.Ceil(times*peak, perPod[resource]); !replicas.Asleep(n, peak, idle[resource]) {
+					most = max(most, n)
+				}
+			}
+		}
+		return most
+	}
+	limit := replay.ScaleUpLimit(p.Workload.Behavior)
 	sequence, next, floor := replicas.NewSequence(policy), 0, int32(0)
 	for m := range out {
 		if since := time.Duration(m) * time.Minute; (since-delay)%every == 0 {
@@ -228,14 +239,7 @@ func (r *Review) multiples(level, times float64, besideLive bool) []int32 {
 				}
 				newest[f.Resource] = f
 			}
-			floor = 0
-			for resource, f := range newest {
-				if peak, _, _, ok := f.PeakWithin(level, now, now.Add(covered)); ok && perPod[resource] > 0 {
-					if n := replicas.Ceil(times*peak, perPod[resource]); !replicas.Asleep(n, peak, idle[resource]) {
-						floor = max(floor, n)
-					}
-				}
-			}
+			floor = max(need(now), replicas.Ramp(limit, p.Workload.MaxReplicas, now.Add(every), need))
 			if paced {
 				floor = sequence.Next(now, floor)
 			}
@@ -265,7 +269,7 @@ func (r *Review) forecast() []*schemas.Forecast {
 		course := hedge.NewCourse(local, period)
 		// Floors use a forecast until the next one. Each band is tested as a whole.
 		horizon := network.PeakHorizon
-		if first := schemas.Bands(horizon)[0].Last; p.each()+replicas.Covered(p.lead()) < time.Duration(first)*s.Step {
+		if first := schemas.Bands(horizon)[0].Last; p.each()+replicas.Covered(p.lead()) < time.Duration(first)*s.Step && replay.ScaleUpLimit(p.Workload.Behavior) == nil {
 			horizon = first
 		}
 		var record []schemas.BandRecord

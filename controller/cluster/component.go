@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -72,6 +73,9 @@ func (c *Component) BasePolicy() schemas.Policy {
 	p.Queue = c.Queue
 	if c.LeadTime > 0 {
 		p.LeadTime = c.LeadTime
+	}
+	if a := cmp.Or(c.Owner.User, c.Owner.Ours); a != nil {
+		p.ScaleUp = a.ScaleUpLimit()
 	}
 	if c.Owner.Ours != nil {
 		// The first release created autoscalers without being asked, and only it wrote this annotation.

@@ -8,6 +8,7 @@
 //   - Which floor does a decision plan? [PlanOf], from the moves of package replicas.
 //   - Does the planned or the live floor count? [Higher].
 //   - When does a floor move or expire? [Next].
+//   - How fast may it rise? [Pace.Step].
 //   - May a workload keep its floor? [Facts.Reason].
 //   - Are a raised target and a short window safe? [replicas.UnsafeTuning] when they are decided, and
 //     [Facts.Reason] afterwards.

@@ -38,6 +38,11 @@ type Intent struct {
 	OwnedTarget *Value
 
 	Live schemas.LiveFloor
+
+	// Pods are the replicas of the workload, or 0 if they are unknown. Arrival is the time at which the
+	// autoscaler gets the result, if that is later than the time of the intent. Both matter only for a [Pace].
+	Pods    int32
+	Arrival time.Time
 }
 
 // Outcome is what happens on the way from one record to the next.
@@ -91,7 +96,7 @@ func Next(r Record, in Intent, now time.Time) (Record, Outcome) {
 	case Decide:
 		return r.decide(in, now)
 	case Follow:
-		return r.follow(in.Live, now)
+		return r.follow(in, now)
 	case Withdraw, Release, Remove:
 		return r.restored(), Outcome{Why: in.Why}
 	}
@@ -102,13 +107,13 @@ func Next(r Record, in Intent, now time.Time) (Record, Outcome) {
 		return r.restored(), Outcome{Why: "it has expired", Expired: true}
 	case in.Action == Untune && (r.Target > 0 || r.Window > 0):
 		r.Target, r.Window = 0, 0
-		untuned, out := r.apply(now)
+		untuned, out := r.apply(&in, now)
 		out.Untuned = true
 		return untuned, out
-	case in.Action == Expire, r.Owned && len(r.at(now).Floors) == len(r.Floors):
+	case in.Action == Expire, r.Owned && len(r.at(now).Floors) == len(r.Floors) && !r.Rising():
 		return r, Outcome{Untouched: true}
 	}
-	return r.apply(now)
+	return r.apply(&in, now)
 }
 
 // ended is [Record.restored] without a backoff.
@@ -118,7 +123,7 @@ func (r Record) ended() Record {
 }
 
 // apply gives each field the value that the plan asks for at an instant, unless it is contested.
-func (r Record) apply(now time.Time) (Record, Outcome) {
+func (r Record) apply(in *Intent, now time.Time) (Record, Outcome) {
 	floors := len(r.Floors)
 	r.Plan = r.at(now)
 	out := Outcome{Moved: len(r.Floors) < floors}
@@ -142,6 +147,7 @@ func (r Record) apply(now time.Time) (Record, Outcome) {
 		r.Contested, r.Expires = r.SetBy, resets.Until()
 		return r.restored(), Outcome{Contested: true}
 	}
+	r.pace(in, now)
 	return r, out
 }
 
@@ -167,14 +173,16 @@ func (r Record) decide(in Intent, now time.Time) (Record, Outcome) {
 	r.Component, r.Workload, r.Installation = d.Component.String(), in.Workload, cmp.Or(in.Installation, r.Installation)
 	r.Plan = PlanOf(d, r.Live, now)
 	if in.OwnedTarget != nil {
-		return r.own(d, *in.OwnedTarget), Outcome{}
+		r = r.own(d, *in.OwnedTarget)
+		r.pace(&in, now)
+		return r, Outcome{}
 	}
 	r.Plan = r.above(r.ownMinimum())
 	fromHPA := strings.HasPrefix(d.Policy.CPUUtilizationFrom, "HorizontalPodAutoscaler/")
 	if fromHPA && r.Fields[Target].Own < Value(percent(d.Policy.CPUUtilization)) { // lowered while the run was under way
 		r.Target, r.Window = 0, 0
 	}
-	return r.apply(now)
+	return r.apply(&in, now)
 }
 
 // own returns the record of an HPA that self-scaling creates. Its original values are those of the policy.
@@ -190,7 +198,8 @@ func (r Record) own(d *schemas.Decision, target Value) Record {
 }
 
 // follow sets the live floor, where a decision allows one. It leaves expiry and resets to a tick.
-func (r Record) follow(live schemas.LiveFloor, now time.Time) (Record, Outcome) {
+func (r Record) follow(in Intent, now time.Time) (Record, Outcome) {
+	live := in.Live
 	reset := !r.Owned && slices.ContainsFunc(r.Fields[:], func(f Field) bool { return f.Reset })
 	if r.Live == nil || !now.Before(r.Expires) || reset {
 		return r, Outcome{Untouched: true}
@@ -199,9 +208,12 @@ func (r Record) follow(live schemas.LiveFloor, now time.Time) (Record, Outcome) 
 		live = schemas.LiveFloor{}
 	}
 	// A floor keeps the explanation with which it began.
-	if live == *r.Live || live.Replicas > 0 && live.Replicas == r.Live.Replicas {
+	same := live == *r.Live || live.Replicas > 0 && live.Replicas == r.Live.Replicas
+	if same && !r.Rising() {
 		return r, Outcome{}
 	}
-	r.Live = &live
-	return r.apply(now)
+	if !same {
+		r.Live = &live
+	}
+	return r.apply(&in, now)
 }

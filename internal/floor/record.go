@@ -23,6 +23,7 @@ type Record struct {
 	// Contested is the [Autoscaler.SetBy] of a tool that resets the floor again and again. Nothing is
 	// overridden until that changes, or the record expires.
 	Contested string
+	Pace      Pace
 
 	Autoscaler
 }
@@ -35,6 +36,8 @@ type Autoscaler struct {
 	HPA, Owned  bool
 	Paused      bool
 	MaxReplicas int32
+	// ScaleUp is the pace at which its minReplicas may rise, or nil.
+	ScaleUp *schemas.ScaleUpLimit
 	// ScaleTarget is the workload that it scales now.
 	ScaleTarget string
 	// SetBy is its minReplicas and who has set that. It is needed only after a reset.
@@ -57,7 +60,7 @@ func (f Field) Changes() bool { return !f.Desired.Is(f.Live) }
 // Holds reports whether the record is needed: something is overridden, may be before the next decision, or
 // is in a backoff after too many resets.
 func (r *Record) Holds() bool {
-	return r.Moves() || slices.ContainsFunc(r.Fields[:], func(f Field) bool { return f.Overridden() || f.Resets.Contested() })
+	return r.Moves() || r.Rising() || slices.ContainsFunc(r.Fields[:], func(f Field) bool { return f.Overridden() || f.Resets.Contested() })
 }
 
 // Changes reports whether a field has to be written.
@@ -69,6 +72,7 @@ func (r *Record) ownMinimum() int32 { return int32(max(r.Fields[MinReplicas].Own
 // restored returns the record with the user's original values.
 func (r Record) restored() Record {
 	r.Plan = Plan{Floors: schemas.Moves{{}}, Expires: r.Expires}
+	r.Pace = Pace{}
 	for i, f := range r.Fields {
 		r.Fields[i] = Field{State: f.State, Desired: f.Own}
 	}

@@ -68,6 +68,12 @@ func pending(list []*cluster.Autoscaler, installation string, now time.Time, wis
 
 // work does the jobs, and returns those that have written something. An error stops no other job.
 func work(ctx context.Context, client *cluster.Client, jobs []*job, now time.Time, wished wisher) ([]*job, error) {
+	begun := time.Now()
+	arriving := func(a *cluster.Autoscaler) wish { // a large batch takes seconds
+		w := wished(a)
+		w.Arrival = now.Add(time.Since(begun).Truncate(time.Second))
+		return w
+	}
 	workqueue.ParallelizeUntil(ctx, workers, len(jobs), func(i int) {
 		j := jobs[i]
 		defer func() { // the caller cannot recover for this goroutine
@@ -75,7 +81,7 @@ func work(ctx context.Context, client *cluster.Client, jobs []*job, now time.Tim
 				j.err = schemas.Errorf(schemas.CodeInternal, "write %s panicked: %v", j.key(), r)
 			}
 		}()
-		j.Outcome, j.err = write(ctx, client, j.after, now, wished)
+		j.Outcome, j.err = write(ctx, client, j.after, now, arriving)
 	})
 	var done []*job
 	errs := []error{ctx.Err()}

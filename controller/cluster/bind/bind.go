@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -46,6 +47,9 @@ type Writer struct {
 	// Stop is asked before each write. If it returns a reason, such as a pause that has begun since the
 	// components were read, the decision is rejected. It is optional.
 	Stop func(context.Context, schemas.ComponentID) string
+	// Clock tells when a floor is written, which may be minutes after the time of its run. Scale-up policies
+	// count from then. Without it, they count from the time of the run.
+	Clock clock.PassiveClock
 
 	client     *cluster.Client
 	components map[schemas.ComponentID]*cluster.Component
@@ -171,6 +175,9 @@ func (w *Writer) users(kind schema.GroupVersionResource, none string) func(conte
 
 // carryOut writes a decision, and says why it does not hold.
 func (w *Writer) carryOut(ctx context.Context, a *cluster.Autoscaler, now time.Time, decision wish) *framework.Status {
+	if w.Clock != nil {
+		decision.Arrival = w.Clock.Now()
+	}
 	done, err := write(ctx, w.client, a, now, always(decision))
 	switch marks := a.Object.GetAnnotations(); {
 	case err != nil:

@@ -95,7 +95,7 @@ func specPatch(a *cluster.Autoscaler, r *floor.Record, whole *unstructured.Unstr
 		wanted, _ := whole.Object["spec"].(map[string]any)
 		live, _ := a.Object.Object["spec"].(map[string]any)
 		for name, value := range wanted {
-			if !contains(live[name], value) {
+			if name != a.Field() && !contains(live[name], value) { // the record has the floor
 				spec[name] = value
 			}
 		}
@@ -167,6 +167,10 @@ func write(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, n
 		w := wished(a)
 		w.Installation = client.Installation
 		q := plan(a, w, now)
+		if q.record.ScaleUp != nil && q.rise() > 0 {
+			w.Pods = currentPods(ctx, client, a)
+			q = plan(a, w, now)
+		}
 		if !q.due() {
 			done.Foreign = q.Foreign
 			return done, nil

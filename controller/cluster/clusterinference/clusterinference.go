@@ -23,6 +23,8 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/forecasts"
 	"github.com/self-scaling/self-scaling/store/models"
+
+	"k8s.io/utils/clock"
 )
 
 // Options configure the cluster and the plugins.
@@ -67,7 +69,7 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	}
 	writer := bind.NewWriter(o.Client, known.Components())
 	newest := &recheck{client: o.Client, scope: o.Scope, catalog: known, log: env.Log}
-	writer.Stop = newest.stop
+	writer.Stop, writer.Clock = newest.stop, clock.RealClock{}
 	events := bind.NewEvents(writer, known.About, env.Run, env.Now)
 	own := append([]framework.Plugin{known.Filter(), bind.Floor(writer), bind.ScaledObject(writer), bind.OwnedHPA(writer), events}, o.Own...)
 	c := o.Inference

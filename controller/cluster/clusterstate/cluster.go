@@ -219,7 +219,7 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 // settings spells what people set in a policy or in the bounds of their autoscaler. What is measured or
 // chosen by a replay is left out.
 func settings(p *schemas.Policy) string {
-	return fmt.Sprint(p.MinReplicas, p.MaxReplicas, p.CPUUtilization, p.Protection, p.Budget, p.Tuning, p.MaxTarget, p.MaxStep, p.Hold, p.CreateHPA, p.Announced, p.Ignored)
+	return fmt.Sprint(p.MinReplicas, p.MaxReplicas, p.CPUUtilization, p.Protection, p.Budget, p.Tuning, p.MaxTarget, p.MaxStep, p.Hold, p.CreateHPA, p.ScaleUp, p.Announced, p.Ignored)
 }
 
 func serviceOf(id schemas.ComponentID) cluster.ServiceKey {
@@ -237,7 +237,7 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 	scalers, ok := cl.cache.Autoscalers()
 	copied, known := cl.copiedWishes()
 	if ok && known && !cl.keeper.Due(scalers, now, cl.unwanted(keep, func() wishes { return copied })) {
-		return controller.Reconciled{Next: bind.NextMove(scalers)}, nil
+		return controller.Reconciled{Next: bind.NextChange(scalers, now)}, nil
 	}
 	// If the local clock is ahead, valid floors would all expire at once.
 	ahead, err := cl.client.Ahead(ctx)
@@ -261,7 +261,7 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 	t := controller.Reconciled{Replaced: done.Replaced, Restored: done.Restored, Contested: done.Contested, Untuned: done.Untuned, Moved: done.Moved}
 	if ok { // otherwise, there is no copy
 		// A change of an autoscaler causes another turn.
-		if next := bind.NextMove(scalers); next.After(now) {
+		if next := bind.NextChange(scalers, now); !next.IsZero() {
 			t.Next = next.Add(ahead)
 		}
 	}

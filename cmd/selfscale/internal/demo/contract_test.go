@@ -11,6 +11,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
@@ -51,11 +52,19 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func simulated(t *testing.T) *subject {
-	c, err := demo.NewClusterOf([]sim.Workload{{Component: web, Workload: replay.Workload{
+// workload returns web with the JSON of a behavior. Its load needs one pod.
+func workload(t *testing.T, behavior string) replay.Workload {
+	parsed, err := replay.ParseBehavior([]byte(behavior), hpa.DefaultConfig())
+	check(t, err)
+	return replay.Workload{
+		Behavior: parsed,
 		Demand:   map[schemas.Resource]replay.Trace{schemas.CPU: {Start: demo.ReplayStart, Values: slices.Repeat([]float64{.1}, 120)}},
 		Requests: schemas.Requests{schemas.CPU: .5}, Utilization: map[schemas.Resource]float64{schemas.CPU: .7}, MinReplicas: 2, MaxReplicas: 20,
-	}}}, "")
+	}
+}
+
+func simulated(t *testing.T, behavior string) *subject {
+	c, err := demo.NewClusterOf([]sim.Workload{{Component: web, Workload: workload(t, behavior)}}, "")
 	check(t, err)
 	services := demo.Services{Cluster: c}
 	return &subject{
@@ -78,7 +87,7 @@ func simulated(t *testing.T) *subject {
 	}
 }
 
-func kubernetes(t *testing.T) *subject {
+func kubernetes(t *testing.T, behavior string) *subject {
 	server := clustertest.New(t, clustertest.Kinds()...)
 	server.Load("kubectl", `apiVersion: apps/v1
 kind: Deployment
@@ -98,7 +107,7 @@ spec:
   minReplicas: 2
   maxReplicas: 20
   metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 70}}}]
-`)
+  behavior: `+behavior)
 	client, err := cluster.NewClient(server.Config())
 	check(t, err)
 	client.Installation = "default"
@@ -308,16 +317,55 @@ var contract = map[string]func(s *subject){
 }
 
 func TestBothClustersKeepTheContract(t *testing.T) {
-	for kind, start := range map[string]func(*testing.T) *subject{"simulated": simulated, "Kubernetes": kubernetes} {
-		for name, test := range contract {
-			t.Run(kind+"/"+name, func(t *testing.T) {
-				s := start(t)
-				s.t, s.now = t, demo.ReplayStart
-				s.set(inMode(schemas.Auto))
-				s.component()
-				test(s)
+	for name, test := range contract {
+		t.Run(name, func(t *testing.T) { onBoth(t, "null", test) })
+	}
+}
+
+// onBoth runs a test on each cluster, under an HPA with the JSON of a behavior.
+func onBoth(t *testing.T, behavior string, test func(*subject)) {
+	for kind, start := range map[string]func(*testing.T, string) *subject{"simulated": simulated, "Kubernetes": kubernetes} {
+		t.Run(kind, func(t *testing.T) {
+			s := start(t, behavior)
+			s.t, s.now = t, demo.ReplayStart
+			s.set(inMode(schemas.Auto))
+			s.component()
+			test(s)
+		})
+	}
+}
+
+// The plan is 12 pods for ten minutes, and then 3.
+func TestBothClustersAndTheReplayRiseAtTheUsersPace(t *testing.T) {
+	const pods, percent = `{"type":"Pods","value":%d,"periodSeconds":%d}`, `{"type":"Percent","value":%d,"periodSeconds":%d}`
+	for _, tt := range []struct{ name, scaleUp, want string }{
+		{"the defaults of Kubernetes", fmt.Sprintf(`"selectPolicy":"Max","policies":[`+pods+","+percent+"]", 4, 15, 100, 15), "[12 12 12 12 12 12 12 12 12 12 3]"},
+		{"only a window", `"stabilizationWindowSeconds":120`, "[12 12 12 12 12 12 12 12 12 12 3]"},
+		{"a pod a minute", fmt.Sprintf(`"policies":[`+pods+"]", 1, 60), "[3 4 5 6 7 8 9 10 11 12 3]"},
+		{"four pods in three minutes", fmt.Sprintf(`"policies":[`+pods+"]", 4, 180), "[6 6 6 10 10 10 12 12 12 12 3]"},
+		{"the larger of two", fmt.Sprintf(`"policies":[`+pods+","+percent+"]", 2, 60, 50, 60), "[4 6 9 12 12 12 12 12 12 12 3]"},
+		{"the smaller of two", fmt.Sprintf(`"selectPolicy":"Min","policies":[`+pods+","+percent+"]", 2, 60, 50, 60), "[3 5 7 9 11 12 12 12 12 12 3]"},
+		{"disabled", `"selectPolicy":"Disabled"`, "[2 2 2 2 2 2 2 2 2 2 2]"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			behavior := `{"scaleUp":{` + tt.scaleUp + `}}`
+			onBoth(t, behavior, func(s *subject) {
+				s.decide(nil, 12, 12, 3)
+				var floors []int32
+				for range 11 {
+					s.reconcile(0, true) // further turns change nothing
+					floors = append(floors, *s.component().MinReplicas)
+					s.reconcile(1, true)
+				}
+				s.same("floors", floors, tt.want)
 			})
-		}
+			w := workload(t, behavior)
+			var floors []int32
+			_, err := replay.Run(replay.Config{}, &w, demo.ReplayStart, append(slices.Repeat([]int32{12}, 10), 3), func(m *replay.Minute) { floors = append(floors, m.MinReplicas) })
+			if err != nil || fmt.Sprint(floors) != tt.want {
+				t.Errorf("the replay has %v, %v; want %s", floors, err, tt.want)
+			}
+		})
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 func (c *Cluster) read(id schemas.ComponentID) floor.Record {
 	w := c.sim.Workload(id)
 	r, recorded := c.records[id]
-	r.Autoscaler = floor.Autoscaler{Recorded: recorded, HPA: true, MaxReplicas: w.MaxReplicas}
+	r.Autoscaler = floor.Autoscaler{Recorded: recorded, HPA: true, MaxReplicas: w.MaxReplicas, ScaleUp: replay.ScaleUpLimit(w.Behavior)}
 	if recorded {
 		return r
 	}
@@ -42,11 +42,16 @@ func (c *Cluster) read(id schemas.ComponentID) floor.Record {
 // write carries an intent out, and reports whether a value or the live floor has changed. The caller holds the lock.
 func (c *Cluster) write(id schemas.ComponentID, intent floor.Intent, now time.Time) (floor.Outcome, bool, error) {
 	before := c.read(id)
+	var delay time.Duration
+	if intent.Action == floor.Follow { // a live floor arrives as late as on a cluster
+		delay = replay.LiveDelay
+	}
+	intent.Pods, intent.Arrival = c.sim.Target(id).CurrentReplicas, now.Add(delay)
 	r, out := floor.Next(before, intent, now)
 	if out.Untouched {
 		return out, false, nil
 	}
-	err := c.setValues(id, &r, intent.Action == floor.Follow)
+	err := c.setValues(id, &r, delay)
 	if err != nil {
 		return out, false, err
 	}
@@ -61,14 +66,10 @@ func (c *Cluster) write(id schemas.ComponentID, intent floor.Intent, now time.Ti
 	return out, changed, nil
 }
 
-// setValues gives the autoscaler the values of a record. A live floor arrives as late as on a cluster.
-func (c *Cluster) setValues(id schemas.ComponentID, r *floor.Record, live bool) error {
+// setValues gives the autoscaler the values of a record. It sees minReplicas after a delay.
+func (c *Cluster) setValues(id schemas.ComponentID, r *floor.Record, delay time.Duration) error {
 	var errs []error
 	if f := r.Fields[floor.MinReplicas]; f.Changes() {
-		var delay time.Duration
-		if live {
-			delay = replay.LiveDelay
-		}
 		errs = append(errs, c.sim.SetBoundsAfter(id, int32(f.Desired), r.MaxReplicas, delay))
 	}
 	override := func(f floor.Field) int32 {
@@ -137,8 +138,9 @@ func (c *Cluster) ReconcileFloors(_ context.Context, now time.Time, keep func(sc
 		if out.Moved {
 			done.Moved++
 		}
-		if r := c.records[id]; len(r.Floors) > 1 && (done.Next.IsZero() || r.Floors[1].From.Before(done.Next)) {
-			done.Next = r.Floors[1].From
+		r := c.read(id)
+		if next := r.NextChange(now); !next.IsZero() && (done.Next.IsZero() || next.Before(done.Next)) {
+			done.Next = next
 		}
 	}
 	return done, errors.Join(errs...)

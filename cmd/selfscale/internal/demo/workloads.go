@@ -100,6 +100,7 @@ func (c Catalog) Policy(id schemas.ComponentID) schemas.Policy {
 	p.Adopt("HorizontalPodAutoscaler/"+c.Target(id).Name, w.Utilization)
 	_, setup := c.Cluster.Measured(id, 0)
 	p.LeadTime = time.Duration(setup.StartUp)
+	p.ScaleUp = replay.ScaleUpLimit(w.Behavior)
 	w.State(&p)
 	p.LimitCPU(w.CPULimit, w.Requests[schemas.CPU])
 	return p

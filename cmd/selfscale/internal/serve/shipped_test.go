@@ -14,6 +14,7 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
@@ -182,5 +183,36 @@ func TestClosedLoopThroughTheShippedCode(t *testing.T) {
 	}
 	if told := strings.Join(out.notices, " "); strings.Count(told, "TargetGivenBack") != 1 || strings.Contains(told, "FloorExpired") {
 		t.Errorf("the Events are %s; want one TargetGivenBack, and no FloorExpired", told)
+	}
+}
+
+// The HPA may add a pod a minute, for example to spare a database. The shop's load triples at its opening.
+func TestClosedLoopWithASlowScaleUp(t *testing.T) {
+	const opening = weekLong + 8*60
+	w := deployment(schemas.TuningAdvise, "web", scaled(shop(1), 2, func(int) bool { return true }), sim.Pods{Memory: schemas.PodMemory{Own: .5 * gib}})
+	w.Behavior = hpa.DefaultBehavior(hpa.DefaultConfig())
+	w.Behavior.ScaleUp.Policies = []hpa.Policy{{Value: 1, Period: time.Minute}}
+	alone, err := sim.New(sim.Config{Start: demo.ReplayStart}, []sim.Workload{w})
+	check(t, err)
+	days := observe(alone)
+	x := morning{workload: w, until: opening + 45}
+	check(t, alone.Step(demo.ReplayStart.Add(time.Duration(x.until)*time.Minute)))
+	for name, shipped := range map[string]bool{"the simulator": false, "the shipped code": true} {
+		if shipped && !*long {
+			continue
+		}
+		var pods, fastest int32
+		x.change = func(c *sim.Cluster, minute int) {
+			now := c.Target(c.Components()[0]).CurrentReplicas
+			if minute > installedAt {
+				fastest = max(fastest, now-pods)
+			}
+			pods = now
+		}
+		out := x.run(t, shipped)
+		t.Logf("FIGURE with a pod a minute, %s adds at most %d in a minute, and has %s; alone %s", name, fastest, spell(out.totals), spell(days[w.Component][7]))
+		if fastest != 1 || 2*out.totals.UnderProvisionedMinutes > days[w.Component][7].UnderProvisionedMinutes {
+			t.Errorf("%s must keep to the pace, and still prevent half of the bad minutes", name)
+		}
 	}
 }

@@ -29,9 +29,12 @@ const AppliedBy = Prefix + "user-min-replicas-by"
 // Workload is the annotation with the workload that the floor was decided for, such as "Deployment/web".
 const Workload = Prefix + "workload"
 
+// Pace is the annotation with the [floor.Pace], under scale-up policies of the user.
+const Pace = Prefix + "scale-up-limit"
+
 // Marks are all annotations of a record.
 var Marks = []string{
-	Prefix + "component", Prefix + "installation", Prefix + "expires", Prefix + "decided", Prefix + "live-floor", Prefix + "contested", AppliedBy, Workload,
+	Prefix + "component", Prefix + "installation", Prefix + "expires", Prefix + "decided", Prefix + "live-floor", Prefix + "contested", AppliedBy, Workload, Pace,
 	Floor.Mark(), Floor.OwnMark(), Floor.ResetsMark(),
 	Target.Mark(), Target.OwnMark(), Target.ResetsMark(),
 	Window.Mark(), Window.OwnMark(), Window.ResetsMark(),
