@@ -68,12 +68,7 @@ func (o *Outlook) Add(f *schemas.Forecast) {
 }
 
 func (o *Outlook) add(f *schemas.Forecast) {
-	request := 0.0
-	for i := range o.last.Demands {
-		if o.last.Demands[i].Resource == f.Resource {
-			request = o.last.Demands[i].Request
-		}
-	}
+	request := requestOf(&o.last, f.Resource)
 	if request <= 0 {
 		return
 	}
@@ -94,6 +89,31 @@ func (o *Outlook) add(f *schemas.Forecast) {
 			}
 		}
 	}
+}
+
+// requestOf returns what a pod requests of a resource that a decision has used, and otherwise 0.
+func requestOf(d *schemas.Decision, r schemas.Resource) float64 {
+	for i := range d.Demands {
+		if d.Demands[i].Resource == r {
+			return d.Demands[i].Request
+		}
+	}
+	return 0
+}
+
+// Demanded returns the replicas that one step of a forecast asks for under the terms of a decision, before
+// any limit. It reports false if the decision does not depend on the forecast.
+func Demanded(d *schemas.Decision, f *schemas.Forecast, step int) (int32, bool) {
+	request := requestOf(d, f.Resource)
+	if request <= 0 {
+		return 0, false
+	}
+	demands, ok := demandsOf(d, f, request, f.Time(step), f.Time(step+1))
+	var most int32
+	for _, x := range demands {
+		most = max(most, x.Replicas)
+	}
+	return most, ok
 }
 
 // window returns the part of a forecast from the bucket before an instant to the one after

@@ -244,27 +244,14 @@ func sayWhyNone(w io.Writer, f *schemas.Forecast, decisions []schemas.Decision) 
 // asksFor returns the number of replicas that one step of a forecast asks for, as its newest
 // decision would compute it. It is -1 if the decision does not depend on the forecast.
 func asksFor(f *schemas.Forecast, step int, d *schemas.Decision) int32 {
-	most := int32(-1)
 	if d == nil {
-		return most
+		return -1
 	}
-	for _, m := range d.Demands {
-		if m.Resource != f.Resource {
-			continue
-		}
-		usage, perPod := f.At(step, m.Level), m.Request*m.Utilization
-		switch {
-		case m.Statistic != schemas.Peak:
-		case step < f.PeakSteps():
-			usage = f.PeakAt(step, m.Level)
-		default: // only the mean is forecast that far ahead
-			usage, perPod = f.At(step, d.Policy.Quantile), m.Request*d.Policy.Utilization(f.Resource)
-		}
-		if perPod > 0 && !math.IsNaN(usage) {
-			most = max(most, replicas.Ceil(usage, perPod))
-		}
+	n, ok := replicas.Demanded(d, f, step)
+	if !ok {
+		return -1
 	}
-	return most
+	return n
 }
 
 // count formats a number of replicas, which is negative if there is none.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/self-scaling/self-scaling/api/apitest"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
@@ -102,9 +103,9 @@ func TestAForecastWithoutReplicasSaysWhy(t *testing.T) {
 // The replicas of each step are those that its decision will ask for: the mean counts where the
 // peak is not forecast.
 func TestAForecastAsksForReplicasInEachStep(t *testing.T) {
-	f := &schemas.Forecast{Resource: schemas.CPU, Levels: []float64{.5, .9}, Values: []float64{1, 2, 3, 4, 5, 6}, Peaks: []float64{8, 9}}
+	f := &schemas.Forecast{Resource: schemas.CPU, Origin: time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), Step: schemas.DefaultStep, Levels: []float64{.5, .9}, Values: []float64{1, 2, 3, 4, 5, 6}, Peaks: []float64{8, 9}}
 	d := &schemas.Decision{
-		Policy: schemas.Policy{Quantile: .9, CPUUtilization: .5},
+		Policy: schemas.Policy{Quantile: .9, CPUUtilization: .5, PeakUtilization: 1, PeakUtilizationFrom: schemas.FromPolicy},
 		Demands: []schemas.Demand{
 			{Resource: schemas.CPU, Statistic: schemas.Mean, Level: .5, Request: 1, Utilization: .5},
 			{Resource: schemas.CPU, Statistic: schemas.Peak, Level: .9, Request: 1, Utilization: 1},
