@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/rsa"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/coreos/go-oidc/v3/oidc/oidctest"
+	"golang.org/x/oauth2"
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/access"
@@ -46,7 +48,8 @@ func flags(t *testing.T, issuer, page, key string) pageflags.Login {
 	return o
 }
 
-// provider returns the URL of a provider whose codes are the claims of its tokens.
+// provider returns the URL of a provider whose codes are the claims of its tokens. Like a real one, it
+// gives a token only for the PKCE verifier of the code's challenge.
 func provider(t *testing.T) string {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
@@ -56,6 +59,12 @@ func provider(t *testing.T) string {
 	mux := http.NewServeMux()
 	mux.Handle("/", keys)
 	mux.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) {
+		var code struct{ Challenge string }
+		err := json.Unmarshal([]byte(r.FormValue("code")), &code)
+		if err != nil || code.Challenge != oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) {
+			http.Error(w, "invalid_grant", http.StatusBadRequest)
+			return
+		}
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"access_token": "a", "id_token": %q}`, oidctest.SignIDToken(key, "key", oidc.RS256, r.FormValue("code")))
 	})
@@ -93,7 +102,7 @@ func TestLogin(t *testing.T) {
 	}
 	nonce, attempt := to.Query().Get("nonce"), began.Cookies()[0]
 	back := func(client, nonce string) string {
-		claims := fmt.Sprintf(`{"iss": %q, "aud": %q, "nonce": %q, "exp": 4000000000}`, issuer, client, nonce)
+		claims := fmt.Sprintf(`{"iss": %q, "aud": %q, "nonce": %q, "exp": 4000000000, "challenge": %q}`, issuer, client, nonce, to.Query().Get("code_challenge"))
 		return "/login/callback?" + url.Values{"state": to.Query()["state"], "code": {claims}}.Encode()
 	}
 	want("in another browser", get(back("page", nonce)), http.StatusBadRequest)
