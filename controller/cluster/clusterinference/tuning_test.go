@@ -11,9 +11,9 @@ import (
 	results "github.com/self-scaling/self-scaling/store/daily"
 )
 
-// withAShortWindow returns an installation whose night has chosen 80 % and 60 seconds without live floors,
+// tunedWithoutLiveFloors returns an installation whose night has chosen 80 % and 60 seconds without live floors,
 // as it does for a policy with hold or maxStep, and for pods that start slowly. The forecast asks for 18 pods.
-func withAShortWindow(t *testing.T) *installation {
+func tunedWithoutLiveFloors(t *testing.T) *installation {
 	in := install(t, "mode: Shadow")
 	for _, name := range []string{"api", "web"} {
 		in.server.Load("kubectl", strings.ReplaceAll(`apiVersion: autoscaling/v2
@@ -51,7 +51,7 @@ func TestAShortWindowNeedsItsFloor(t *testing.T) {
 		{name: "no forecast, but a small announcement", minutes: 27 * 60, want: "3 70 0", settings: ", announced: [{name: day, start: '06:00', end: '22:00', minReplicas: 3}]"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			in := withAShortWindow(t)
+			in := tunedWithoutLiveFloors(t)
 			in.server.Load("kubectl", tt.objects)
 			d := in.decided(tt.minutes, "mode: Auto, tuning: apply, hold: 10m"+tt.settings)[1]
 			a := cluster.Autoscaler{Resource: cluster.HPAResource, Object: in.server.Get("horizontalpodautoscalers", "default", "web")}
