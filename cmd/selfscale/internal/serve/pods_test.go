@@ -11,7 +11,8 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// Each kind of pod has the same load for three weeks from the installation on.
+// Each kind of pod has the same load for three weeks from the installation on. Without the flag -long,
+// only four kinds run.
 func TestClosedLoopWithKindsOfPods(t *testing.T) {
 	load := shop(1)
 	var all []sim.Workload
@@ -21,19 +22,25 @@ func TestClosedLoopWithKindsOfPods(t *testing.T) {
 	}
 	heap := func(share float64) sim.Pods { return sim.Pods{Memory: schemas.PodMemory{Own: share * gib}} }
 	const advise, apply = schemas.TuningAdvise, schemas.TuningApply
-	ideal := map[string]schemas.ComponentID{advise: add(advise, "ideal", sim.Pods{}), apply: add(apply, "ideal", sim.Pods{})}
-	heaps := []schemas.ComponentID{add(apply, "memory-60", heap(.6)), add(advise, "memory-85", heap(.85)), add(apply, "memory-110", heap(1.1))}
-	starts := []schemas.ComponentID{add(advise, "start", sim.Pods{Starting: 3}), add(apply, "warm-up", sim.Pods{WarmUp: 2, WarmUpFor: 2 * time.Minute})}
-	add(apply, "one-thread", sim.Pods{Capacity: .5, Ceiling: .5})
-	limited := add(apply, "limit", sim.Pods{})
+	ideal := map[string]schemas.ComponentID{apply: add(apply, "ideal", sim.Pods{})}
+	heaps := []schemas.ComponentID{add(apply, "memory-110", heap(1.1))}
+	starts := []schemas.ComponentID{add(apply, "warm-up", sim.Pods{WarmUp: 2, WarmUpFor: 2 * time.Minute})}
+	reported := []schemas.ComponentID{add(apply, "limit", sim.Pods{})}
 	all[len(all)-1].CPULimit = request
-	burstable := add(apply, "target-200", sim.Pods{Capacity: 3})
-	all[len(all)-1].Utilization[schemas.CPU] = 2
-	// From a night on, its pods can exceed the user's target by the tolerance, but not a raised one.
-	locked := add(apply, "new-ceiling", sim.Pods{})
+	var locked schemas.ComponentID
+	if *long {
+		ideal[advise] = add(advise, "ideal", sim.Pods{})
+		heaps = append(heaps, add(apply, "memory-60", heap(.6)), add(advise, "memory-85", heap(.85)))
+		starts = append(starts, add(advise, "start", sim.Pods{Starting: 3}))
+		add(apply, "one-thread", sim.Pods{Capacity: .5, Ceiling: .5})
+		reported = append(reported, add(apply, "target-200", sim.Pods{Capacity: 3}))
+		all[len(all)-1].Utilization[schemas.CPU] = 2
+		// From a night on, its pods can exceed the user's target by the tolerance, but not a raised one.
+		locked = add(apply, "new-ceiling", sim.Pods{})
+	}
 
 	x := trial{days: 21, change: func(c *sim.Cluster, minute int) {
-		if minute == 10*dayLong {
+		if *long && minute == 10*dayLong {
 			if err := c.SetPods(locked, sim.Pods{Ceiling: .86}); err != nil {
 				t.Error(err)
 			}
@@ -68,7 +75,7 @@ func TestClosedLoopWithKindsOfPods(t *testing.T) {
 			}
 		}
 	}
-	for _, id := range []schemas.ComponentID{limited, burstable} {
+	for _, id := range reported {
 		said, truth := x.report(t, id).Today.UnderProvisionedMinutes, x.alone[id].days(7, 21).UnderProvisionedMinutes
 		t.Logf("FIGURE %s: the report has %d bad minutes of %d true ones", id, said, truth)
 		if 4*said < 3*truth || 4*said > 5*truth {
