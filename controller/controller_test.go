@@ -304,6 +304,22 @@ func TestTheEndOfARunIsKept(t *testing.T) {
 	}
 }
 
+func TestAResubmittedWorkflowIsCountedOnce(t *testing.T) {
+	const id = "collect-2026-03-16T120000Z"
+	w := newWorld(t)
+	w.turn("runs")
+	w.runs.finish("collect", workflows.Failed)
+	again, later := *w.runs.runs[id], w.clock.Now().Add(time.Second)
+	again.Finished = &later
+	w.runs.runs["another Workflow with that run-id"] = &again
+
+	w.turn("runs", "runs", "runs")
+
+	if n := strings.Count(strings.Join(w.told(), "\n"), "RunFailed"); n != 2 {
+		t.Errorf("%d Events RunFailed, want one for each of the two Workflows", n)
+	}
+}
+
 func TestARunOfTheSameNameStands(t *testing.T) {
 	w := newWorld(t)
 	if _, err := w.runs.Submit(t.Context(), workflows.Request{Pipeline: "infer", RunID: "collect-2026-03-16T120000Z"}); err != nil {

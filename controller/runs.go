@@ -19,16 +19,27 @@ const runsInterval = 30 * time.Second
 // runs watches runs and starts those that are due.
 type runs struct {
 	*Controller
-	// seen has the end of each run that the controller has logged, by run-id. It is nil
-	// before the first turn.
-	seen     map[string]time.Time
-	recorded map[string]time.Time // the same for the runs in the store
+	// seen has the ends that the controller has logged, by run-id. It is nil before the first turn.
+	seen     ends
+	recorded ends // the same for the runs in the store
 	// standing has the run-ids that another request uses and that are in the log.
 	standing map[string]bool
 }
 
+// ends has the times at which runs have ended, by run-id. A Workflow that was resubmitted has the run-id
+// of the original, so one id may have several.
+type ends map[string][]time.Time
+
+func (e ends) has(run *workflows.Run) bool { return slices.ContainsFunc(e[run.ID], run.Finished.Equal) }
+
+func (e ends) add(run *workflows.Run) {
+	if !e.has(run) {
+		e[run.ID] = append(e[run.ID], *run.Finished)
+	}
+}
+
 func newRuns(c *Controller) *runs {
-	return &runs{Controller: c, recorded: map[string]time.Time{}, standing: map[string]bool{}}
+	return &runs{Controller: c, recorded: ends{}, standing: map[string]bool{}}
 }
 
 // turn logs and records the runs that ended, and starts those that are due. It returns the time at which
@@ -64,14 +75,14 @@ func earliest(a, b time.Time) time.Time {
 
 // watch logs the runs that have ended since the last turn.
 func (r *runs) watch(all []workflows.Run) {
-	ended := map[string]time.Time{}
+	ended := ends{}
 	for i := range all {
 		run := &all[i]
 		if !run.Phase.Done() || run.Finished == nil {
 			continue
 		}
-		ended[run.ID] = *run.Finished
-		if before, ok := r.seen[run.ID]; r.seen == nil || ok && before.Equal(*run.Finished) {
+		ended.add(run)
+		if r.seen == nil || r.seen.has(run) {
 			continue
 		}
 		r.metrics.ended(run)
@@ -86,7 +97,7 @@ func (r *runs) watch(all []workflows.Run) {
 
 // record writes the runs that have ended to the store, because the engine deletes them after a while.
 func (r *runs) record(ctx context.Context, all []workflows.Run) error {
-	ended := map[string]time.Time{}
+	ended := ends{}
 	var store *artifact.Store
 	var errs []error
 	for i := range all {
@@ -94,7 +105,7 @@ func (r *runs) record(ctx context.Context, all []workflows.Run) error {
 		if !run.Phase.Done() || run.Finished == nil {
 			continue
 		}
-		if before, ok := r.recorded[run.ID]; !ok || !before.Equal(*run.Finished) {
+		if !r.recorded.has(run) {
 			if store == nil {
 				var err error
 				if store, err = r.config.Store(ctx); err != nil {
@@ -109,7 +120,7 @@ func (r *runs) record(ctx context.Context, all []workflows.Run) error {
 				continue
 			}
 		}
-		ended[run.ID] = *run.Finished
+		ended.add(run)
 	}
 	if len(errs) == 0 {
 		r.recorded = ended
