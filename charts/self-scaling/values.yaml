@@ -261,6 +261,9 @@ admissionPolicy:
   # auto is policy where the cluster serves that, else webhook from Kubernetes 1.30 on. It is none
   # if enabled is false.
   keepFloors: auto
+  # -- Port of the pod that serves the webhook. The API server must be able to reach it on the nodes.
+  # The firewall of a private GKE cluster admits only 443 and 10250 by default, so set 10250 there.
+  webhookPort: 9443
 
 # The controller. It reads usage, starts missed runs, updates the status of policies and
 # releases floors.

@@ -51,6 +51,7 @@ type settings struct {
 	common
 	loads                                                     loads
 	store, config, listen, metricsListen, apiAccount, webhook string
+	webhookPort                                               int
 	secret                                                    secret
 }
 
@@ -65,7 +66,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags.StringVar(&s.listen, "listen", ":8080", "`address` of /livez and /readyz, and of the changes that the API asks for")
 	flags.StringVar(&s.apiAccount, "api-account", "", "`name` of the API's service account in -namespace, which may ask for runs, train values, rollbacks and deletions (default: nobody may)")
 	flags.StringVar(&s.metricsListen, "metrics-listen", ":9090", "`address` of /metrics and "+usage.Path)
-	flags.StringVar(&s.webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served on port 9443 (default: none)")
+	flags.StringVar(&s.webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served (default: none)")
+	flags.IntVar(&s.webhookPort, "webhook-port", admission.DefaultPort, "`port` of that webhook")
 	if err := command.Parse(flags, help, args, stdout); err != nil {
 		return err
 	}
@@ -263,7 +265,7 @@ func (p *program) run(ctx context.Context) error {
 	group.Go(func() error { return listen.Serve(ctx, p.health(), listen.On{Listener: health, Log: p.log}) })
 	group.Go(func() error { return listen.Serve(ctx, p.measured(), listen.On{Listener: metrics, Log: p.log}) })
 	group.Go(func() error { p.sampler.Run(ctx); return nil })
-	group.Go(func() error { admission.Run(ctx, p.client, p.webhook, p.log); return nil })
+	group.Go(func() error { admission.RunOn(ctx, p.client, p.webhook, p.webhookPort, p.log); return nil })
 	group.Go(func() error {
 		err := p.elector.Run(ctx, p.lead)
 		if err == nil {

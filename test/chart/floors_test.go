@@ -35,3 +35,29 @@ func TestWhatKeepsFloors(t *testing.T) {
 		}
 	}
 }
+
+func TestTheChartSuitsManagedClusters(t *testing.T) {
+	for _, mode := range []string{"cluster", "standalone"} {
+		objects, _, err := renderOn(t, "v1.34.0", release, namespace, map[string]any{"mode": mode, "admissionPolicy": map[string]any{"webhookPort": 10250}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var all string
+		for _, o := range objects {
+			text, err := o.MarshalJSON()
+			if err != nil {
+				t.Fatal(err)
+			}
+			all += string(text)
+			if o.GetKind() == "MutatingWebhookConfiguration" && o.GetAnnotations()["admissions.enforcer/disabled"] != "true" {
+				t.Errorf("%s: the admissions enforcer of AKS would change the webhook", mode)
+			}
+			if o.GetKind() == "CronWorkflow" && strings.Contains(string(text), `"suspend"`) {
+				t.Errorf("%s: Helm would own spec.suspend of %s", mode, o.GetName())
+			}
+		}
+		if !strings.Contains(all, `"containerPort":10250`) || !strings.Contains(all, "-webhook-port=10250") || strings.Contains(all, "9443") {
+			t.Errorf("%s: the pod and its program must both have the port 10250, and nothing the default", mode)
+		}
+	}
+}

@@ -49,7 +49,7 @@ func TestMeasuringAndDecidingMayHaveTheirOwnSchedules(t *testing.T) {
 		for _, o := range objects {
 			if o.GetKind() == "CronWorkflow" {
 				spec := o.Object["spec"].(map[string]any)
-				got[o.GetLabels()["self-scaling.github.io/pipeline"]] = fmt.Sprint(spec["schedules"], spec["suspend"])
+				got[o.GetLabels()["self-scaling.github.io/pipeline"]] = fmt.Sprint(spec["schedules"], spec["suspend"] == true)
 			}
 		}
 		if diff := cmp.Diff(want, got); diff != "" {

@@ -24,6 +24,11 @@
 {{- end -}}
 {{- end -}}
 
+{{/* An upgrade with --reuse-values does not know this value. */}}
+{{- define "self-scaling.webhookPort" -}}
+{{- .Values.admissionPolicy.webhookPort | default 9443 | int -}}
+{{- end -}}
+
 {{/* Whether a program serves the webhook. Takes (list . program). */}}
 {{- define "self-scaling.servesWebhook" -}}
 {{- if and (eq (include "self-scaling.keepFloors" (first .)) "webhook") (eq (include "self-scaling.keeper" (first .)) (last .)) }}true{{ end -}}

@@ -171,6 +171,7 @@ app.kubernetes.io/part-of=self-scaling,app.kubernetes.io/instance={{ include "se
 {{- end }}
 {{- if include "self-scaling.servesWebhook" . }}
 - {{ $flag }}webhook={{ include "self-scaling.grant" (list $root "floors") }}
+- {{ $flag }}webhook-port={{ include "self-scaling.webhookPort" $root }}
 {{- end }}
 {{- if and (get $root.Values.discovery "policySuffix") (has $program (list "controller" "api" "standalone")) }}
 - {{ $flag }}policy-suffix={{ $root.Values.discovery.policySuffix }}

@@ -66,7 +66,7 @@ spec:
               containerPort: 9090
             {{- if include "self-scaling.servesWebhook" (list $ $program) }}
             - name: admission
-              containerPort: 9443
+              containerPort: {{ include "self-scaling.webhookPort" $ }}
             {{- end }}
             {{- if and (eq $program "api") $v.keda.enabled }}
             - name: keda

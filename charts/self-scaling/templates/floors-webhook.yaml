@@ -7,6 +7,9 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
   {{- include "self-scaling.floors.metadata" . | nindent 2 }}
+  annotations:
+    # Otherwise AKS adds terms to the namespaceSelector, and Helm 4 then refuses every upgrade and rollback.
+    admissions.enforcer/disabled: "true"
 webhooks:
   - name: floors.self-scaling.github.io
     admissionReviewVersions: [v1]

@@ -47,7 +47,7 @@ spec:
               containerPort: 9090
             {{- if include "self-scaling.servesWebhook" (list . "standalone") }}
             - name: admission
-              containerPort: 9443
+              containerPort: {{ include "self-scaling.webhookPort" . }}
             {{- end }}
             {{- if .Values.api.keda.enabled }}
             - name: keda

@@ -250,7 +250,10 @@ spec:
   schedules:
     {{- toYaml .cron | nindent 4 }}
   timezone: {{ $.Values.schedules.timezone }}
-  suspend: {{ .suspend }}
+  {{- /* Helm 4 refuses an upgrade if it owns a field that argo cron suspend has changed. */}}
+  {{- if .suspend }}
+  suspend: true
+  {{- end }}
   startingDeadlineSeconds: {{ .startingDeadlineSeconds | int64 }}
   concurrencyPolicy: Forbid
   # The controller has three hours to keep the records of cycles.

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"reflect"
+	"strconv"
 	"sync"
 	"time"
 
@@ -21,13 +22,21 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// Run calls [Serve] on the port that the chart expects, unless configuration is "". Floors work without the
-// webhook, so a failure is only logged.
+// DefaultPort is the port of the webhook, unless the chart sets another one.
+const DefaultPort = 9443
+
+// Run is [RunOn] with [DefaultPort].
 func Run(ctx context.Context, client *cluster.Client, configuration string, log *slog.Logger) {
+	RunOn(ctx, client, configuration, DefaultPort, log)
+}
+
+// RunOn calls [Serve] on a port, unless configuration is "". Floors work without the webhook, so a
+// failure is only logged.
+func RunOn(ctx context.Context, client *cluster.Client, configuration string, port int, log *slog.Logger) {
 	if configuration == "" {
 		return
 	}
-	l, err := net.Listen("tcp", ":9443")
+	l, err := net.Listen("tcp", ":"+strconv.Itoa(port))
 	if err == nil {
 		err = Serve(ctx, client, configuration, l, log)
 	}

@@ -552,7 +552,6 @@ spec:
   - 5 0 * * *
   startingDeadlineSeconds: 3600
   successfulJobsHistoryLimit: 12
-  suspend: false
   timezone: Etc/UTC
   workflowMetadata:
     labels:

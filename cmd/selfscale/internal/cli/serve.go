@@ -9,6 +9,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/cmd/internal/pageflags"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
+	"github.com/self-scaling/self-scaling/controller/cluster/admission"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
 )
 
@@ -36,6 +37,7 @@ type ServeOptions struct {
 	Calendars, Zones []string
 	// Webhook names the MutatingWebhookConfiguration to serve. PolicySuffix ends the names of new policies.
 	Webhook, PolicySuffix string
+	WebhookPort           int
 	// Auth is AuthNone or AuthKubernetes.
 	Auth string
 	// Audience is the audience of tokens, or "" for the API server or self-scaling.
@@ -115,7 +117,8 @@ OpenTelemetry.`,
 	flags.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", nil, "namespaces of the components (default: all)")
 	flags.StringVar(&o.Labels, "labels", "", "`presets` of labels that name a component: aeros, assist-iot, aeros-orchestrator, recommended, or pairs service-key=component-key (default: all presets)")
 	flags.StringVar(&o.PolicySuffix, "policy-suffix", "", "`text` at the end of the name of each ScalingPolicy that is created for a new service, such as -found")
-	flags.StringVar(&o.Webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served on port 9443 (default: none)")
+	flags.StringVar(&o.Webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served (default: none)")
+	flags.IntVar(&o.WebhookPort, "webhook-port", admission.DefaultPort, "`port` of that webhook")
 	registerPrometheus(flags, &o.Prometheus, "the metrics API")
 	flags.Var(&o.LoadMetrics, "load-metric", "`PATTERN` of the metrics that the load of a policy may read in its own namespace, such as vllm:*, or NAMESPACE/METRIC for all their series; may be given several times")
 	flags.DurationVar(&o.Backfill, "backfill", 0, "length of the history that the first run reads from Prometheus, such as 336h")

@@ -88,7 +88,7 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		var all sync.WaitGroup
 		all.Go(func() { watched.Run(ctx) })
 		all.Go(func() { sampler.Run(ctx) })
-		all.Go(func() { admission.Run(ctx, client, o.Webhook, log) })
+		all.Go(func() { admission.RunOn(ctx, client, o.Webhook, o.WebhookPort, log) })
 		<-ctx.Done()
 		watched.Leave(ctx, nil)
 		all.Wait()
