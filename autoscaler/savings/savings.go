@@ -71,6 +71,8 @@ type Saving struct {
 	// Capped means that the pods were often at their CPU limit or at a ceiling, which hides the height of
 	// peaks. The bad minutes, and the cost of floors, are then lower bounds.
 	Capped bool
+	// LargerBudget says what a larger budget would have bought in the last week. It is nil if that is hardly anything.
+	LargerBudget *schemas.LargerBudget
 	// Morning is the worst time under the workload's own autoscaler.
 	Morning Morning
 }
@@ -123,6 +125,9 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 	}
 	limited := 0 < w.CPULimit && w.CPULimit <= w.Requests[schemas.CPU] // each bad minute is then at the limit
 	out.Capped = w.CappedMinutes(from, to) > calm*out.Days || limited && out.Today.UnderProvisionedMinutes > calm*out.Days
+	if next != nil {
+		out.LargerBudget = next.Larger
+	}
 	out.Advice = advise(w, next, least, price, out)
 	if out.Days == 0 {
 		return out, nil

@@ -66,13 +66,37 @@ func (s *spending) count(minute int, m *replay.Minute, scheduled int32) {
 	}
 }
 
-// thrifty returns the floors that are also tried where the budget does not pay for the usual ones. At a
-// lower quantile or price, pods go only to the minutes that most likely need them.
-func (s *search) thrifty() []setting {
-	if !s.review.past.follows() {
-		return []setting{{quantile: .5}}
+// thriftyStabilizations are the windows that are tried where the budget binds. It may pay for one
+// between the usual ones.
+var thriftyStabilizations = []time.Duration{0, time.Minute, 10 * time.Minute, 15 * time.Minute, 30 * time.Minute}
+
+// affordable is [search.best] with the usual floors, and then with thrifty ones.
+func (s *search) affordable(least schemas.Outcome, among []setting) (schemas.Outcome, error) {
+	best, err := s.best(least, among)
+	if err != nil {
+		return best, err
 	}
-	return []setting{{quantile: .5, live: s.price / 30}, {quantile: .5, live: s.price / 10}, {quantile: .5, live: s.price / 4}}
+	return s.thrifty(best, among)
+}
+
+// thrifty is [search.best] with cheaper floors, if the budget has not paid for a usual one. At a lower
+// quantile or price, pods go only to the minutes that most likely need them.
+func (s *search) thrifty(least schemas.Outcome, among []setting) (schemas.Outcome, error) {
+	past := s.review.past
+	if !s.limited || len(past.Series) == 0 {
+		return least, nil
+	}
+	cheaper := *s
+	cheaper.ladder = []setting{{quantile: .5}, {quantile: .75}}
+	best, err := cheaper.best(least, among)
+	if err != nil || !past.follows() {
+		return best, err
+	}
+	cheaper.ladder = nil
+	for _, share := range []Price{1. / 30, .1, .25, .5} {
+		cheaper.ladder = append(cheaper.ladder, setting{quantile: .5, live: share * s.price})
+	}
+	return cheaper.best(best, among)
 }
 
 // larger returns a budget that would have had clearly fewer bad minutes than the chosen floor, or nil.

@@ -65,7 +65,7 @@ func (p *Past) Withheld(reached float64) (target, needed float64) {
 		return 0, 0
 	}
 	open := p.targets(own.target, math.Inf(1))
-	if len(open) > 0 && !slices.ContainsFunc(p.others(own, reached), func(s setting) bool { return s.target == open[0] }) {
+	if len(open) > 0 && !slices.ContainsFunc(p.others(own, reached, stabilizations), func(s setting) bool { return s.target == open[0] }) {
 		if needed = open[0] * (1 + config.UpTolerance(w.Behavior)); p.guessed() {
 			needed = max(needed, p.capacity(w.Load()))
 		}

@@ -205,15 +205,19 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 	if c.Reached, err = r.reached(end, before); err != nil {
 		return c, err
 	}
-	others := r.past.others(own, c.Reached.Cores)
-	if c.Best, err = s.best(c.Floor, others); err != nil || before == nil {
+	windows := stabilizations
+	if s.limited {
+		windows = thriftyStabilizations
+	}
+	others := r.past.others(own, c.Reached.Cores, windows)
+	if c.Best, err = s.affordable(c.Floor, others); err != nil || before == nil {
 		return c, err
 	}
 	// The autoscaler keeps what it has been given, unless something else is clearly better.
 	kept := settingOf(&before.Best)
 	kept.quantile, kept.live = 0, 0
 	if slices.Contains(others, kept) {
-		last, err := s.best(alone, []setting{kept})
+		last, err := s.affordable(alone, []setting{kept})
 		if err != nil {
 			return c, err
 		}
@@ -225,8 +229,8 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 }
 
 // others returns the settings of the autoscaler that may be advised besides the user's own, if
-// pods have reached so many cores.
-func (p *Past) others(own setting, reached float64) []setting {
+// pods have reached so many cores. Each has one of some windows.
+func (p *Past) others(own setting, reached float64, windows []time.Duration) []setting {
 	if own.target == 0 {
 		return nil // a target would be a new metric for the autoscaler
 	}
@@ -239,7 +243,7 @@ func (p *Past) others(own setting, reached float64) []setting {
 	var out []setting
 	// The highest target is mostly the cheapest one. After it, the search gives up on others early.
 	for _, target := range append(p.targets(own.target, reached), own.target) {
-		for _, window := range stabilizations {
+		for _, window := range windows {
 			if p.KeepsWindow && schemas.NeedsFloors(int32(window/time.Second)) {
 				continue
 			}
@@ -297,11 +301,7 @@ func (s *search) floor() (best schemas.Outcome, fallback *schemas.Outcome, err e
 			best = planned
 		}
 	}
-	if s.limited {
-		cheaper := *s
-		cheaper.ladder = s.thrifty()
-		best, err = cheaper.best(best, own)
-	}
+	best, err = s.thrifty(best, own)
 	return best, fallback, err
 }
 

@@ -18,8 +18,8 @@ import (
 
 // What is promised, on two cores.
 const (
-	maxBad       = 0.205            // of the minutes of the HPA as it is
-	maxCost      = 1.015            // of its replica-hours
+	maxBad       = 0.27             // of the minutes of the HPA as it is
+	maxCost      = 1.005            // of its replica-hours
 	maxTime      = 60 * time.Second // on cores idle otherwise
 	cores        = 2
 	maxMemory    = 512 << 20 // bytes

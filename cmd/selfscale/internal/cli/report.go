@@ -127,6 +127,8 @@ type ReportOptions struct {
 	UsageOptions
 	// Protection is the price of a minute with too few pods, as in a policy.
 	Protection string
+	// Budget is that of a policy, in percent. It is nil for the default.
+	Budget *int32
 	Prices     Prices
 	GPUs       float64 // of a pod, where the source does not know them
 	Output     string  // TableOutput, CSVOutput or JSONOutput
@@ -143,6 +145,7 @@ var reportForms = []string{TableOutput, CSVOutput, JSONOutput}
 
 func newReport(run Func[ReportOptions], console Console) *cobra.Command {
 	var o ReportOptions
+	var budget int32
 	var check func() error
 	cmd := &cobra.Command{
 		Use:   "report",
@@ -193,6 +196,12 @@ Without prices, the cost is in replica-hours: the hours of all pods together.
 			if err := checkProtection(cmd, o.Protection); err != nil {
 				return err
 			}
+			if cmd.Flags().Changed("budget") {
+				o.Budget = &budget
+			}
+			if err := refused(cmd, &schemas.Settings{Budget: o.Budget}, policyFlag); err != nil {
+				return err
+			}
 			if err := checkOutput(cmd, o.Output, reportForms); err != nil {
 				return err
 			}
@@ -209,6 +218,7 @@ Without prices, the cost is in replica-hours: the hours of all pods together.
 	flags.Float64Var(&o.Prices.GPUHour, "price-gpu-hour", 0, "`price` of a GPU for an hour")
 	flags.Float64Var(&o.GPUs, "gpu-request", 0, "`number` of GPUs that a pod requests, if the source does not know it or the pod has a part of one")
 	registerProtection(cmd, &o.Protection)
+	flags.Int32Var(&budget, "budget", 100*schemas.DefaultBudget, "the most that floors may add to the replica-hours of the HPA alone, in `percent`, as in a ScalingPolicy")
 	return cmd
 }
 

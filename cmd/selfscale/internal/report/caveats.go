@@ -84,7 +84,8 @@ func (r *Report) unpatched() []string {
 
 // caveats returns the notes on the capacities that were taken, and on replays that miss.
 func (r *Report) caveats() []string {
-	var notes, missed, limited, coarse []string
+	var notes, missed, limited, coarse, overBudget []string
+	var enough float64 // the budget for all of them
 	taken := map[string][]string{}
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
@@ -96,6 +97,9 @@ func (r *Report) caveats() []string {
 		}
 		if w.saving != nil && w.saving.Coarse {
 			coarse = append(coarse, w.of.label())
+		}
+		if w.saving != nil && w.saving.LargerBudget != nil {
+			overBudget, enough = append(overBudget, w.of.label()), max(enough, w.saving.LargerBudget.To)
 		}
 		if w.misses() {
 			missed = append(missed, w.of.label())
@@ -112,7 +116,10 @@ func (r *Report) caveats() []string {
 		notes[len(notes)-1] += " --peak-percent states a capacity."
 	}
 	if len(limited) > 0 {
-		notes = append(notes, fmt.Sprintf("A CPU limit or a saturated thread hides how high the peaks of %s are. Floors that cover them cost at least what is shown, and can cost much more.", someOf(limited)))
+		notes = append(notes, fmt.Sprintf("A CPU limit or a saturated thread hides how high the peaks of %s are. Floors that cover them cost at least what is shown, and at most their budget.", someOf(limited)))
+	}
+	if len(overBudget) > 0 {
+		notes = append(notes, fmt.Sprintf("The budget limits the floors of %s. To see what more would buy, run selfscale report --budget %.0f.", someOf(overBudget), 100*enough))
 	}
 	if len(coarse) > 0 {
 		notes = append(notes, fmt.Sprintf("The usage of %s is not measured each minute, so the replay has no live floors.", someOf(coarse)))

@@ -48,7 +48,7 @@ func Run(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 	}
 	said := ""
 	if o.Write != "" {
-		policies, patches, err := r.writeFiles(o.Write, o.Protection)
+		policies, patches, err := r.writeFiles(o.Write, o.Protection, o.Budget)
 		if err != nil {
 			return err
 		}
@@ -285,6 +285,9 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 		return out, nil
 	}
 	described := w.replayed(in.From)
+	if o.Budget != nil {
+		described.Budget = float64(*o.Budget) / 100
+	}
 	if c, ok := described.Capacity[schemas.CPU]; ok {
 		out.CapacityPercent, out.Capacity = int(100*c.Share+.5), c.String()
 	}

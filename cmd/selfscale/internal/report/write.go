@@ -41,7 +41,7 @@ func writable(o *cli.ReportOptions) error {
 
 // writeFiles writes the advice into a folder: a ScalingPolicy for each service, and a patch for
 // each object that should change. It returns the number of both.
-func (r *Report) writeFiles(folder, protection string) (policies, patches int, err error) {
+func (r *Report) writeFiles(folder, protection string, budget *int32) (policies, patches int, err error) {
 	out, err := output.Open(folder)
 	if err != nil {
 		return 0, 0, err
@@ -77,7 +77,7 @@ func (r *Report) writeFiles(folder, protection string) (policies, patches int, e
 		}
 	}
 	for s, components := range services {
-		data, err := policy(s.namespace, s.name, protection, components)
+		data, err := policy(s.namespace, s.name, protection, budget, components)
 		if err != nil {
 			return 0, 0, schemas.WithCode(schemas.CodeInternal, err)
 		}
@@ -121,10 +121,10 @@ func (w *Workload) policy() (id schemas.ComponentID, settings schemas.Settings, 
 }
 
 // policy returns a ScalingPolicy that switches components on. The others stay in mode Shadow.
-func policy(namespace, service, protection string, components []v1alpha1.ComponentSettings) ([]byte, error) {
+func policy(namespace, service, protection string, budget *int32, components []v1alpha1.ComponentSettings) ([]byte, error) {
 	shadow := schemas.Shadow
 	slices.SortFunc(components, func(a, b v1alpha1.ComponentSettings) int { return strings.Compare(a.Name, b.Name) })
-	spec := v1alpha1.ScalingPolicySpec{Service: service, Settings: schemas.Settings{Mode: &shadow}, Components: components}
+	spec := v1alpha1.ScalingPolicySpec{Service: service, Settings: schemas.Settings{Mode: &shadow, Budget: budget}, Components: components}
 	if protection != schemas.DefaultPolicy().Protection {
 		spec.Protection = &protection
 	}
