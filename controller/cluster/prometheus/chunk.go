@@ -203,10 +203,14 @@ func (c *chunk) askWorkloads(ctx context.Context) error {
 			questions = append(questions, question{text, c.from.Add(interval), c.to, interval})
 		}
 	}
-	ask(len(autoscalers) > 0, c.hpa("", "spec_min_replicas", ""))
+	withMetrics := len(c.names.Metrics) > 0 || queues
+	replicas := c.hpa("", "spec_min_replicas", "")
+	if withMetrics { // they come later, and need these
+		replicas += " or " + c.restingReplicas()
+	}
+	ask(len(autoscalers) > 0, replicas)
 	ask(len(empty) > 0, c.existence(slices.Sorted(maps.Keys(empty))))
-	ask(len(c.names.Metrics) > 0 || queues, c.restingReplicas()) // before the metrics, which need it
-	ask(len(c.names.Metrics) > 0 || queues, c.metrics())
+	ask(withMetrics, c.metrics())
 	answers, err := c.askAll(ctx, questions)
 	for _, s := range slices.Concat(answers...) {
 		if x := autoscalers[keyOf(s.Metric, "horizontalpodautoscaler")]; x != nil && s.Metric["says"] == "resting" {
