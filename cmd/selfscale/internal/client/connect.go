@@ -9,8 +9,6 @@ import (
 	"os"
 	"strings"
 
-	"k8s.io/client-go/rest"
-
 	"github.com/self-scaling/self-scaling/api/client"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -75,10 +73,11 @@ func trusting(file string) (http.RoundTripper, error) {
 
 // inCluster is an installation behind the API server of a cluster.
 type inCluster struct {
-	options cli.ServerOptions
-	config  *rest.Config
-	home    string // see [Connection]
-	target  *portforward.Target
+	home   string // see [Connection]
+	target *portforward.Target
+	// token returns a token with the caller's permissions. It may be valid for only ten minutes.
+	token   func(context.Context) (string, error)
+	forward func() *portforward.Forwarder
 }
 
 func findInstallation(ctx context.Context, o cli.ServerOptions) (*inCluster, error) {
@@ -97,18 +96,16 @@ func findInstallation(ctx context.Context, o cli.ServerOptions) (*inCluster, err
 	if err != nil {
 		return nil, err
 	}
-	return &inCluster{o, config, home, target}, nil
-}
-
-// token returns a token with the caller's permissions. It may be valid for only ten minutes.
-func (i *inCluster) token(ctx context.Context) (string, error) {
-	if i.options.Token != "" {
-		return i.options.Token, nil
+	token := func(ctx context.Context) (string, error) {
+		if o.Token != "" {
+			return o.Token, nil
+		}
+		if namespace, name, ok := strings.Cut(o.Account, "/"); ok {
+			return target.AccountToken(ctx, namespace, name)
+		}
+		return target.Token(ctx, config)
 	}
-	if namespace, name, ok := strings.Cut(i.options.Account, "/"); ok {
-		return i.target.AccountToken(ctx, namespace, name)
-	}
-	return i.target.Token(ctx, i.config)
+	return &inCluster{home, target, token, func() *portforward.Forwarder { return target.Forward(config) }}, nil
 }
 
 func (i *inCluster) connect(ctx context.Context) (*Connection, error) {
@@ -116,7 +113,7 @@ func (i *inCluster) connect(ctx context.Context) (*Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	way := i.target.Forward(i.config)
+	way := i.forward()
 	c, err := client.New(i.target.URL(), client.Options{Token: token, Transport: way})
 	if err == nil && token == "" {
 		err = welcome(ctx, c, i.target)

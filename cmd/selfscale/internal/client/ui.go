@@ -47,7 +47,7 @@ func serveUI(ctx context.Context, o cli.UIOptions, c cli.Console, clock clock.Pa
 	if err != nil {
 		return schemas.Errorf(schemas.CodeInvalidConfig, "cannot listen on port %d; choose another one with --port: %w", o.Port, err)
 	}
-	forwarder := installation.target.Forward(installation.config)
+	forwarder := installation.forward()
 	defer forwarder.Close()
 	proxy := newUIProxy(target, &authorizing{next: forwarder, newToken: installation.token, clock: clock})
 	server := &http.Server{Handler: proxy, ReadHeaderTimeout: 10 * time.Second}
