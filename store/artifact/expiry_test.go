@@ -57,3 +57,29 @@ func TestOldResultsExpireOnlyWithConsent(t *testing.T) {
 		})
 	}
 }
+
+// After a long outage, the newest forecasts are still those that the API shows.
+func TestTheCurrentForecastsNeverExpire(t *testing.T) {
+	clock := clocktesting.NewFakeClock(day)
+	s := artifact.New(membucket.New(clock), artifact.Options{Clock: clock})
+	var files []artifact.File
+	for _, run := range []string{"older", "current"} {
+		f, err := s.PutFile(t.Context(), "forecasts", day, "parquet", []byte(run), artifact.FileMeta{Schema: "forecasts.v1"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := artifact.Manifest{Kind: "forecasts", Run: run, From: day, To: day, Files: []artifact.File{f}, Labels: map[string]string{artifact.ExpiresLabel: "true"}}
+		_, _, err = s.Advance(t.Context(), schemas.ForecastsHead, run, func(*artifact.Head) (artifact.Manifest, error) { return m, nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, f)
+	}
+	clock.Step(7 * 24 * time.Hour)
+	options := artifact.DefaultSweepOptions()
+	options.Expiry = artifact.DefaultExpiry()
+	report, err := s.Sweep(t.Context(), options)
+	if err != nil || !slices.Equal(report.Deleted, []string{files[0].Key}) {
+		t.Errorf("%v; %q is deleted, want only the older forecasts, %s", err, report.Deleted, files[0].Key)
+	}
+}
