@@ -97,7 +97,7 @@ func server(t *testing.T, queries *atomic.Int32) string {
 }
 
 // The numbers of queries for the first hour, which has those for the owners of pods, and for a day.
-const anHour, aDay = 14, 12
+const anHour, aDay = 13, 11
 
 // ofContainers is the number of queries for the sizes of pods.
 const ofContainers = 15 * 5
