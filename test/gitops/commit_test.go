@@ -17,16 +17,16 @@ import (
 	"github.com/self-scaling/self-scaling/test/internal/orders"
 )
 
-var remedy = regexp.MustCompile(`if you mean to keep it, set the annotation (\S+)`)
+var remedy = regexp.MustCompile(`if you mean to keep it, set the annotation ([^=]+=[0-9]+)`)
 
-// warned runs kubectl, and returns the annotations that the warnings advise.
-func warned(t *testing.T, input string, args ...string) []string {
+// warned runs a program, and returns the annotations that the warnings advise.
+func warned(t *testing.T, input, program string, args ...string) []string {
 	t.Helper()
-	cmd := exec.Command("kubectl", args...)
+	cmd := exec.Command(program, args...)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("kubectl %s: %v: %s", args, err, out)
+		t.Fatalf("%s %s: %v: %s", program, args, err, out)
 	}
 	var advised []string
 	for _, match := range remedy.FindAllStringSubmatch(string(out), -1) {
@@ -47,14 +47,13 @@ func TestAUserCommitsOurValues(t *testing.T) {
 		{"a client-side apply", []string{"apply"}, false},
 		{"a server-side apply", []string{"apply", "--server-side"}, true},
 		{"a replacement", []string{"replace"}, true},
-		{"a patch of Helm 3", []string{"apply", "--field-manager=helm"}, true},
 	} {
 		for _, way := range ways[:2] {
 			for _, keda := range []bool{false, true} {
 				m := orders.Manifest{Namespace: way, Name: "committed", KEDA: keda, Min: 2, Max: 40, Target: 60, Window: 300}
 				t.Run(tt.name+"/"+way+"/"+m.Resource().Resource, func(t *testing.T) {
 					defer remove(m)
-					send := func() []string { return warned(t, text(m), append(tt.args, "--filename=-")...) }
+					send := func() []string { return warned(t, text(m), "kubectl", append(tt.args, "--filename=-")...) }
 					check(t, errors.Join(apply(m, "kubectl"), decide(m, 12, true)))
 					check(t, is(len(send()), 0)) // the earlier manifest
 
@@ -66,7 +65,7 @@ func TestAUserCommitsOurValues(t *testing.T) {
 					advised := send()
 					check(t, is(fmt.Sprint(advised), fmt.Sprint(want)))
 					annotate := []string{"annotate", "--overwrite", "--namespace=" + way, m.Resource().Resource, m.Name}
-					check(t, is(len(warned(t, "", append(annotate, "team=shop")...)), 0))
+					check(t, is(len(warned(t, "", "kubectl", append(annotate, "team=shop")...)), 0))
 					if tt.warns {
 						check(t, do("", "kubectl", append(annotate, advised...)...))
 					}
@@ -74,6 +73,20 @@ func TestAUserCommitsOurValues(t *testing.T) {
 					check(t, is(strings.Contains(fmt.Sprint(live(m).Object.GetManagedFields()), cluster.FieldManager), false))
 				})
 			}
+		}
+	}
+}
+
+func TestHelmWarnsOfACommittedFloor(t *testing.T) {
+	for _, way := range ways[:2] {
+		for _, program := range []string{"helm", "helm4"} {
+			m := orders.Manifest{Namespace: way, Name: "committed-" + program, Min: 2, Max: 40, Target: 60}
+			defer remove(m)
+			check(t, errors.Join(helm(program, way, m.Name, text(m)), decide(m, 12, false)))
+			m.Min, m.Max = 12, 50 // Helm 3 sends no request unless something differs
+			file("chart/templates/all.yaml", text(m))
+			advised := warned(t, "", program, "upgrade", "--namespace="+way, m.Name, folder+"/chart")
+			check(t, is(fmt.Sprint(way, program, slices.Compact(advised)), fmt.Sprint(way, program, []string{cluster.AnnotationUserMinReplicas + "=12"})))
 		}
 	}
 }
