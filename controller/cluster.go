@@ -140,7 +140,11 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 				s.Message = fmt.Sprintf("the live floor is %d: %s; %s", floor, c.Live.Message, s.Message)
 			}
 			if has := c.MinReplicas; c.Mode == schemas.Auto && has != nil && *has != floor {
-				s.Message = fmt.Sprintf("the autoscaler has %d, and not the %d that are asked for: %s", *has, floor, s.Message)
+				cause := ""
+				if decision.Policy.ScaleUp != nil && *has < floor {
+					cause = ", because its behavior.scaleUp limits how fast a floor may rise"
+				}
+				s.Message = fmt.Sprintf("the autoscaler has %d, and not the %d that are asked for%s: %s", *has, floor, cause, s.Message)
 				floor = *has
 			}
 			s.Asked = &floor

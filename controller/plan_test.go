@@ -183,6 +183,8 @@ func TestTheStateOfAComponent(t *testing.T) {
 		return &schemas.Decision{Component: web("web"), Time: at(-10), Expires: at(50), MinReplicas: 5, Reason: reason, Message: "because"}
 	}
 	other := int32(2)
+	paced := decided(schemas.CoolingDown)
+	paced.Policy.ScaleUp = &schemas.ScaleUpLimit{Pods: 1, PeriodSeconds: 60}
 	advised := decided(schemas.FloorKept)
 	advised.Advice, advised.AdviceCommand = "Better value would be 80 %.", "kubectl patch"
 	for _, tt := range []struct {
@@ -195,6 +197,8 @@ func TestTheStateOfAComponent(t *testing.T) {
 		{"a floor is asked for", auto, decided(schemas.FloorRaised), noon, State{Asked: &floor, Reason: schemas.FloorRaised, Message: "because", LastForecast: at(-10)}},
 		{"the autoscaler has another number", with(func(c *Component) { c.MinReplicas = &other }), decided(schemas.CoolingDown), noon,
 			State{Asked: &other, Reason: schemas.CoolingDown, Message: "the autoscaler has 2, and not the 5 that are asked for: because"}},
+		{"the floor is on its way up", with(func(c *Component) { c.MinReplicas = &other }), paced, noon,
+			State{Asked: &other, Reason: schemas.CoolingDown, Message: "the autoscaler has 2, and not the 5 that are asked for, because its behavior.scaleUp limits how fast a floor may rise: because"}},
 		{"an earlier floor stays for now", auto, decided(schemas.CoolingDown), noon, State{Asked: &floor, Reason: schemas.CoolingDown, Message: "because"}},
 		{"there is no forecast", auto, decided(schemas.StaleSamples), noon, State{Reason: schemas.StaleSamples, Message: "because"}},
 		{"it needs no floor", auto, decided(schemas.NothingToGain), noon, State{Reason: schemas.NothingToGain, Message: "because"}},

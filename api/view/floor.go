@@ -38,6 +38,8 @@ func (n *Newest) Why(c *wire.Component, d *wire.Decision, now time.Time) string 
 		return "No run has renewed the floor, which expired at " + clockOf(n.Expires) + "."
 	case !n.Reason.HasFloor():
 		return "No floor is asked for: " + cmp.Or(d.Message, string(n.Reason)) + "."
+	case floor < asked && c.Policy.ScaleUp != nil:
+		return fmt.Sprintf("self-scaling asks for %s, but behavior.scaleUp of the autoscaler limits how fast a floor may rise.", replicas.Count(asked, "replica"))
 	case floor != asked:
 		return fmt.Sprintf("The autoscaler does not have the %s that self-scaling now asks for.", replicas.Count(asked, "replica"))
 	case floor > n.FloorAt(now):

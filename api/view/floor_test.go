@@ -38,3 +38,12 @@ func TestOneFloorAndWhy(t *testing.T) {
 		}
 	}
 }
+
+func TestAFloorOnItsWayUpSaysWhy(t *testing.T) {
+	now, has := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), int32(3)
+	n := view.Newest{Floor: 10, Own: 2, Reason: schemas.FloorRaised, Expires: now.Add(time.Hour)}
+	c := &wire.Component{Policy: wire.Policy{Mode: schemas.Auto, ScaleUp: &schemas.ScaleUpLimit{Pods: 1, PeriodSeconds: 60}}, AutoscalerMin: &has}
+	if why := n.Why(c, &wire.Decision{MinReplicas: 10}, now); !strings.Contains(why, "asks for 10 replicas, but behavior.scaleUp") {
+		t.Errorf("the reason is %q, want the scale-up policy", why)
+	}
+}
