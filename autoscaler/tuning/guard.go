@@ -91,11 +91,17 @@ func (t total) cost(price Price) float64 {
 	return price.of(t.with.Hours, 0, t.with.Short, minute) / price.of(t.alone.Hours, 0, t.alone.Short, minute)
 }
 
+// inVain reports whether floors have cost a fifth more for two days, and prevented hardly any of many bad
+// minutes. That happens where a CPU limit hides peaks that are far too high for the budget.
+func (t total) inVain() bool {
+	return float64(t.minutes) >= known*2*minutesADay && t.with.Hours > 1.2*t.alone.Hours && t.alone.Short > 2*harm && 10*t.with.Short > 9*t.alone.Short
+}
+
 // worse says how the component was worse off, or returns "". Harm counts at once, and the cost
-// after a week.
+// after a week, unless it is clearly in vain.
 func (t total) worse(price Price) string {
 	dearer := float64(t.minutes) >= known*Days*minutesADay && t.cost(price) > 1+margin
-	if !dearer && t.with.Short <= t.alone.Short+harm {
+	if !dearer && !t.inVain() && t.with.Short <= t.alone.Short+harm {
 		return ""
 	}
 	return fmt.Sprintf("on %d of the last %d days, the component had %d bad minutes and %.0f replica-hours; with the autoscaler alone, it would have been %d minutes and %.0f replica-hours",
