@@ -85,6 +85,22 @@ func SizeOf(w *Workload, p *Pod, from, to time.Time) (*Size, error) {
 	return &Size{requests, best.Target(), best.MinReplicas, best.MaxReplicas, today.days[judgedOn], best.days[judgedOn], best.Workload}, nil
 }
 
+// Unproven returns what [SizeOf] would make of one request if all evidence were there, or nil. It shows
+// what a safety rule costs, and is no advice.
+func Unproven(w *Workload, p Pod, r schemas.Resource, from, to time.Time) (*Size, error) {
+	assumed := *w
+	if r == schemas.CPU {
+		p.MemoryPeak, p.StartCPU = 0, max(p.StartCPU, math.SmallestNonzeroFloat64)
+	} else {
+		p.KeepsCPU, p.NeverKilled, p.Killed = true, true, false
+		if len(w.Utilization) > 1 {
+			assumed.Utilization = maps.Clone(w.Utilization)
+			delete(assumed.Utilization, schemas.Memory)
+		}
+	}
+	return SizeOf(&assumed, &p, from, to)
+}
+
 // The two periods of a trial.
 const chosenOn, judgedOn = 0, 1
 

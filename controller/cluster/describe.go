@@ -90,8 +90,8 @@ func (s *Autoscalers) DescribeAs(target Ref, requests schemas.Requests, metricKi
 	}
 	switch {
 	case d.Triggers == nil:
-	case d.Object == nil && (d.MinReplicas == 1 || d.Triggers.Unknown != ""): // KEDA writes 1 for 0
-		d.Left = "only its ScaledObject says what its triggers measure, and whether it scales to zero"
+	case d.Object == nil: // KEDA writes 1 for 0, and leaves idleReplicaCount out
+		d.Left = "only its ScaledObject says what its triggers measure, and whether it scales to zero: pass that with --hpa"
 	case d.Triggers.Unknown != "":
 		d.Left = fmt.Sprintf("it scales on %s, and %s", d.Triggers.Unknown, others.unknown(d.Triggers.Unknown))
 	}

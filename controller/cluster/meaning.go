@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -140,7 +139,7 @@ func meaningOfTrigger(trigger map[string]any, stated string) meaning {
 	case reads != queue:
 	case said["mode"] == "MessageRate":
 		m = isLoad
-	case !slices.Contains(queueModes, said["mode"]), cmp.Or(said["messageReceiveRateTarget"], "0") != "0":
+	case !slices.Contains(queueModes, said["mode"]), strings.Trim(said["messageReceiveRateTarget"]+said["messageSpoolUsageTarget"], "0") != "":
 		m = unknown(fmt.Sprintf("its trigger is of type %s and reads something else than the length of a queue", kind))
 		m.certain = strings.HasSuffix(said["mode"], "Ratio") || strings.HasSuffix(said["mode"], "Time") || strings.HasSuffix(said["mode"], "Age")
 	default:

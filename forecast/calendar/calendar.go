@@ -93,6 +93,9 @@ func Load(files, zones []string) (*Calendars, error) {
 			if err != nil {
 				return nil, schemas.Errorf(schemas.CodeInvalidConfig, "calendar %s: %w", name, err)
 			}
+			if len(read)+len(warnings) == 0 {
+				warnings = []string{"it has no events"}
+			}
 			for _, w := range warnings {
 				c.warnings = append(c.warnings, "calendar "+name+": "+w)
 			}

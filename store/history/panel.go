@@ -112,6 +112,9 @@ func (f *file) seriesOf(header string, others bool) column {
 		}
 		return c
 	}
+	if !others && strings.ContainsAny(name, " \t") { // a legend such as "Actual Usage" names no workload
+		return c
+	}
 	parts := strings.Split(name, "/")
 	n := len(parts)
 	c.series.component = []byte(parts[n-1])

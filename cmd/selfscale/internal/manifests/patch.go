@@ -47,13 +47,13 @@ func (o *Object) PatchAutoscaler(values map[string]any) *Patch {
 		return o.patch([]string{"/spec"}, values, !o.Partial && (o.live() || !defaulted))
 	}
 	// The metadata of a trigger may have a password, which must not get into a patch.
-	tested := []string{"/spec/scaleTargetRef/name", "/spec/minReplicaCount", "/spec/maxReplicaCount", "/spec/advanced"}
+	tested := []string{"/spec/scaleTargetRef/name", "/spec/minReplicaCount", "/spec/maxReplicaCount", "/spec/advanced", "/metadata/generation"}
 	for _, field := range slices.Sorted(maps.Keys(values)) {
 		if trigger, _, ok := strings.Cut(field, "/metadata/"); ok {
 			tested = append(tested, trigger+"/type", trigger+"/metadata/query", field)
 		}
 	}
-	return o.patch(tested, values, true)
+	return o.patch(tested, values, o.live()) // KEDA adds empty fields
 }
 
 // patch tests fields and sets others. Whole says that the tested fields have nothing that the object lacks.

@@ -146,19 +146,33 @@ func (w *workload) compare() (doubt string) {
 	return ""
 }
 
-// proven returns the pod with the changes that there is evidence for, and the rule that holds others back, or "".
-func (f *footprint) proven() (p savings.Pod, rule string) {
-	switch p = f.pod; {
-	case f.doubt != "":
-		p.KeepsCPU, p.MemoryPeak = true, 0
-		return p, f.doubt
-	case f.settling != "":
+// proven returns the pod with the changes that there is evidence for.
+func (f *footprint) proven() savings.Pod {
+	p := f.pod
+	if f.doubt+f.settling != "" {
 		p.KeepsCPU, p.NeverKilled = true, false
-		return p, f.settling
-	case p.Killed:
-		return p, "a container was OOM-killed. Run the report again when its days have no kill"
-	case !p.NeverKilled:
-		return p, "OOM kills cannot be ruled out up to now. That needs the restarts of containers with their reasons in Prometheus, or the column oom_kills in a file"
 	}
-	return p, ""
+	if f.doubt != "" {
+		p.MemoryPeak = 0
+	}
+	return p
+}
+
+// rule returns the one that keeps a request from falling, and what would lift it, or "".
+func (w *workload) rule(r schemas.Resource) string {
+	switch p := &w.pod; {
+	case w.doubt+w.settling != "":
+		return cmp.Or(w.doubt, w.settling)
+	case r == schemas.CPU && p.Guaranteed() && p.StartCPU == 0:
+		return "the lower CPU limit of these Guaranteed pods might slow their start. Report from Prometheus on days on which a pod has started"
+	case r == schemas.CPU:
+		return ""
+	case w.wantsMemory():
+		return "another request would move the memory target of its autoscaler. Change both by hand"
+	case p.Killed:
+		return "a container was OOM-killed. Run the report again when its days have no kill"
+	case !p.NeverKilled:
+		return "OOM kills cannot be ruled out up to now. That needs the restarts of containers with their reasons in Prometheus, or the column oom_kills in a file"
+	}
+	return ""
 }

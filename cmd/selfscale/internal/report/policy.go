@@ -24,7 +24,7 @@ func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
 	}
 	all := []schemas.Settings{p.Spec.Settings}
 	for _, c := range p.Spec.Components {
-		if slices.ContainsFunc(in.Workloads, func(w *workload) bool { return w.ID.Component == c.Name }) {
+		if slices.ContainsFunc(in.Workloads, func(w *workload) bool { id, _ := w.component(); return id.Component == c.Name }) {
 			all = append(all, c.Settings)
 		} else {
 			note("component %q is left out, because no workload has that name", c.Name)
@@ -57,7 +57,7 @@ func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
 	if left != nil {
 		note("the replay leaves out %s", strings.Join(left, ", "))
 	}
-	if slices.ContainsFunc(in.Workloads, func(w *workload) bool { return w.ID.Service != p.Spec.Service }) {
+	if slices.ContainsFunc(in.Workloads, func(w *workload) bool { id, _ := w.component(); return id.Service != p.Spec.Service }) {
 		note("it is tried on all workloads, not only on those of service %q", p.Spec.Service)
 	}
 	return notes

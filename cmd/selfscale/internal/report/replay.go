@@ -188,7 +188,8 @@ func wayOf(p *cli.TriedPolicy, w *workload) (savings.Way, error) {
 	base := schemas.DefaultPolicy()
 	base.MinReplicas, base.MaxReplicas, base.CPUUtilization = w.MinReplicas, w.MaxReplicas, cmp.Or(w.Targets[schemas.CPU], base.CPUUtilization)
 	base.LeadTime = cmp.Or(w.LeadTime, base.LeadTime)
-	policy, err := p.Policy(w.ID.Component, base)
+	id, _ := w.component()
+	policy, err := p.Policy(id.Component, base)
 	if err != nil {
 		return savings.Way{}, err
 	}

@@ -295,7 +295,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	if err != nil {
 		return out, schemas.Errorf(schemas.CodeOf(err), "replay %s: %w", w.label(), err)
 	}
-	if o.History+o.Store != "" || w.sharesGPU {
+	if o.History+o.Store != "" || w.sharesGPU || w.main == "" {
 		w.gpus = o.GPUs
 	}
 	size, err := out.size(described, from, in.To, o.Prices)

@@ -98,7 +98,7 @@ func (f *follower) live(t *testing.T) (judged replay.Totals) {
 // under returns the last two days under a policy that a report has written.
 func (f *follower) under(t *testing.T, policy string) report.Outcome {
 	var tried cli.TriedPolicy
-	if err := yaml.Unmarshal([]byte(strings.ReplaceAll(policy, "tiles", "web")), &tried.ScalingPolicy); err != nil { // the file knows no labels
+	if err := yaml.Unmarshal([]byte(policy), &tried.ScalingPolicy); err != nil {
 		t.Fatal(err)
 	}
 	o := cli.ReplayOptions{UsageOptions: f.options.UsageOptions, Protection: "balanced", Output: cli.JSONOutput, Policies: []cli.TriedPolicy{tried}}

@@ -46,20 +46,20 @@ func (x *Workload) size(d *savings.Workload, from, to time.Time, prices cli.Pric
 	for _, v := range w.StartCPU {
 		w.pod.StartCPU = max(w.pod.StartCPU, zero(v))
 	}
-	proven, rule := w.proven()
+	proven := w.proven()
 	s, err := savings.SizeOf(d, &proven, from, to)
 	if s != nil {
 		x.Size = w.describeSize(s, to.Sub(from), prices)
 	}
-	if err != nil || rule == "" {
-		return s, err
-	}
-	hoped := w.pod
-	hoped.NeverKilled, hoped.Killed, hoped.KeepsCPU = true, false, hoped.KeepsCPU || !proven.KeepsCPU
-	other, err := savings.SizeOf(d, &hoped, from, to)
-	if other != nil {
-		if held := w.describeSize(other, to.Sub(from), prices); held.Saved.Cores > 0 || held.Saved.GiB > 0 {
-			x.Withheld = append(x.Withheld, fmt.Sprintf("to %s would %s, but %s", held.Text, held.Saved.spell(false), rule))
+	for _, r := range schemas.PodResources() {
+		if err != nil || w.rule(r) == "" {
+			continue
+		}
+		var held *savings.Size
+		held, err = savings.Unproven(d, w.pod, r, from, to)
+		if held != nil && held.Requests[r] < w.pod.Requests[r] {
+			size := w.describeSize(held, to.Sub(from), prices)
+			x.Withheld = append(x.Withheld, fmt.Sprintf("to %s would %s, but %s", size.Text, size.Saved.spell(false), w.rule(r)))
 		}
 	}
 	return s, err
@@ -96,11 +96,13 @@ func (w *workload) describeSize(s *savings.Size, period time.Duration, prices cl
 
 // sizes adds up what other sizes save, and returns a note for each of the first ones.
 func (r *Report) sizes() (notes []string) {
+	lessMemory := false
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		if w.Size == nil {
 			continue
 		}
+		lessMemory = lessMemory || w.Size.Requests[schemas.Memory] > 0 && w.Size.Saved.GiB > 0
 		sum := cmp.Or(r.Sizes, &Saved{})
 		r.Sizes = &Saved{sum.Cores + w.Size.Saved.Cores, sum.GiB + w.Size.Saved.GiB, sum.Money + w.Size.Saved.Money}
 		if len(notes) < maxRows {
@@ -109,6 +111,9 @@ func (r *Report) sizes() (notes []string) {
 	}
 	if notes == nil {
 		return nil
+	}
+	if lessMemory && time.Since(r.To) > 2*day {
+		notes = append(notes, fmt.Sprintf("Warning: the usage ends on %s. Before you lower memory, check that pods have not needed more since.", r.lastDay().Format("2 January 2006")))
 	}
 	return append([]string{"Pods of another size would " + r.Sizes.spell(r.Priced) + ":"}, notes...)
 }

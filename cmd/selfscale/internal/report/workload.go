@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -82,6 +83,16 @@ type workload struct {
 
 // label is the name in the table.
 func (w *workload) label() string { return strings.TrimPrefix(w.Namespace+"/"+w.Name, "/") }
+
+// component returns the name that an installation gives the workload, and whether that is known.
+func (w *workload) component() (id schemas.ComponentID, known bool) {
+	if !w.named && w.object != nil && !w.object.Partial {
+		return cluster.NameOf(w.ref, w.object.Template.Labels), true
+	}
+	id = w.ID
+	id.Namespace = cmp.Or(w.Namespace, id.Namespace)
+	return id, w.named
+}
 
 // settings describes the autoscaler in a few words, such as "3-40 at 70 % cpu".
 func (w *workload) settings() string {

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path"
@@ -95,13 +94,8 @@ func (r *Report) writeFiles(folder, protection string, budget *int32) (policies,
 // and what people must add or check.
 func (w *Workload) policy() (id schemas.ComponentID, settings schemas.Settings, missing []string) {
 	of := w.of
-	id = of.ID
-	id.Namespace = cmp.Or(w.Namespace, id.Namespace)
-	switch {
-	case of.named:
-	case of.object != nil && !of.object.Partial:
-		id = cluster.NameOf(of.ref, of.object.Template.Labels)
-	default:
+	id, known := of.component()
+	if !known {
 		missing = append(missing, "the labels of its pods decide the names of service and component. Check them with kubectl selfscale services, or pass its manifest with --hpa")
 	}
 	if w.Load != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -157,7 +158,7 @@ func TestRequestsFallOnlyWithEvidenceAndTheirObject(t *testing.T) {
 		manifests  []string // the workload first
 		want, said string
 	}{
-		"all is known":                            {sizes, plain, []string{deployment(app)}, halved, ""},
+		"all is known":                            {sizes, plain, []string{deployment(app)}, halved, "Warning: the usage ends on 9 January 2026"},
 		"a peak in the last hour":                 {sizes, from(9*24-1, "2,4Gi,1Gi,0", "2,4Gi,3500Mi,0"), []string{deployment(app)}, cpu, ""},
 		"a kill this morning":                     {sizes, from(last, "2,4Gi,1Gi,0", "2,4Gi,1Gi,1"), []string{deployment(app)}, cpu, "would save 6.00 GiB, but a container was OOM-killed"},
 		"no kills are counted since this morning": {sizes, from(last, "2,4Gi,1Gi,0", "2,4Gi,1Gi,"), []string{deployment(app)}, cpu, "OOM kills cannot be ruled out"},
@@ -169,7 +170,7 @@ func TestRequestsFallOnlyWithEvidenceAndTheirObject(t *testing.T) {
 		"a limit": {sizes, always("2,4Gi,4400Mi,1"), []string{deployment(`{name: app, resources: {requests: {cpu: "2", memory: 4Gi}, limits: {memory: 5Gi}}}`)},
 			`"limits":{"memory":"5Gi"},"requests":{"cpu":"1","memory":"5118Mi"}`, ""},
 		"limits alone": {sizes, plain, []string{deployment(`{name: app, resources: {limits: {cpu: "2", memory: 4Gi}}}`)},
-			`"limits":{"cpu":"2","memory":"2Gi"},"requests":{"memory":"2Gi"}`, ""},
+			`"limits":{"cpu":"2","memory":"2Gi"},"requests":{"memory":"2Gi"}`, "would save 3.00 cores, but the lower CPU limit"},
 		"a VerticalPodAutoscaler": {sizes, plain, []string{deployment(app), vpa}, same, "but a VerticalPodAutoscaler sets its requests"},
 		"another template":        {sizes, always("2,3Gi,1Gi,0"), []string{deployment(app)}, same, "the measured pods request 3Gi of memory, and container app of the template 4Gi"},
 		"whole pods":              {sizes, always("4,8Gi,1Gi,0"), []string{deployment(proxy, app)}, `"name":"app","resources":{` + same, "--file-label container=NAME"},
@@ -385,5 +386,34 @@ func TestFloorsFollowTheTimeZoneAndTheCalendar(t *testing.T) {
 		"BEGIN:VEVENT\r\nUID:2\r\nSUMMARY:Sale\r\nDTSTART:20260330T080000Z\r\nDTEND:20260330T100000Z\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n")}
 	if marked := write(t, o, hpaOn(2, onCPU)); marked.SelfScaling.BadMinutes == 0 {
 		t.Error("an event that was quiet the first time must be forecast as quiet the second time")
+	}
+}
+
+func TestAMemoryTargetKeepsTheRequestAndSaysSo(t *testing.T) {
+	w := write(t, idlePods(t, sizes+",memory", always("2,4Gi,1Gi,0,3Gi")), deployment(app), hpaOn(3, onCPU, strings.Replace(onCPU, "cpu", "memory", 1)))
+	w.wantPatched(t, deployment(app), `"memory":"4Gi"`)
+	if !strings.Contains(w.said, "would save 6.00 GiB, but another request would move the memory target") {
+		t.Errorf("the notes are\n%s", w.said)
+	}
+}
+
+func TestATargetThatPodsNeverExceededIsNamedWithItsSaving(t *testing.T) {
+	var o cli.ReportOptions
+	o.History = nineDaysEvery(t, 5, "time,cpu,cpu_request", func(at int, _ float64) string {
+		return fmt.Sprintf("%d,%.3f,0.2", at, 5+2*math.Sin(float64(at)/86400*2*math.Pi))
+	})
+	w := write(t, o, strings.Replace(hpaOn(2, onCPU), "maxReplicas: 30", "maxReplicas: 90", 1))
+	if !regexp.MustCompile(`^leave it for now: target 80 % would save 1\d %, but needs a load test$`).MatchString(w.Advice.Text) || !strings.Contains(w.said, "not seen above 88 %") ||
+		w.Recommended.ReplicaHours != w.Today.ReplicaHours {
+		t.Errorf("%+v\n%s", w.Workload, w.said)
+	}
+}
+
+func TestASingleSeriesWithALegendIsCalledAsItsFile(t *testing.T) {
+	var o cli.ReportOptions
+	o.History = nineDaysEvery(t, 60, "Time,Cores In Use", func(at int, busy float64) string { return fmt.Sprintf("%d,%.2f", at, busy) })
+	o.File.Requests, o.Calendars = schemas.Requests{schemas.CPU: 1}, []string{saved(t, "none.ics", "BEGIN:VCALENDAR\r\nEND:VCALENDAR\r\n")}
+	if w := write(t, o); w.Name != "web/web" || w.Days != 2 || !strings.Contains(w.said, "none.ics: it has no events") {
+		t.Errorf("%+v\n%s", w.Workload, w.said)
 	}
 }
