@@ -44,13 +44,13 @@ var (
 	word        = regexp.MustCompile(`[pP](?:50|75|9\d+)|[A-Z]?[a-z]+|[A-Z]+`)
 
 	// These match the words of a name, in lower case and with spaces between them.
-	ofRates     = anyOf("rate|irate|rps|qps|tps|per second|per minute")
+	ofRates     = anyOf("rate|irate|rps|qps|tps|pps|rpm|per sec|per second|per minute")
 	ofQueues    = anyOf("queue|queued|queues|backlog|pending|waiting|unacked|undelivered|messages|sqs|lag|offset|depth|length")
-	ofWork      = anyOf("requests?|hits|calls|queries|transactions|invocations|arrivals|throughput|traffic|sessions|connections|users|players|cpu")
+	ofWork      = anyOf("requests?|reqs?|hits|calls|queries|transactions|invocations|arrivals|throughput|traffic|sessions|connections|clients|users|players|cpu")
 	ofDelays    = anyOf("latency|latencies|duration|delay|ttft")
 	ofTimes     = anyOf("age|time|seconds|milliseconds|ms")
 	ofShares    = anyOf(`ratio|quantile|percentile|p\d+`)
-	ofPods      = anyOf("replicas|replica count|pod count|desired|bool")
+	ofPods      = anyOf("replicas|pods|replica count|pod count|desired|bool")
 	ofEffects   = anyOf("utilization|saturation|percent|percentage|perc|errors?|failed|failures|throttled|restarts|per (?:pod|replica|target|instance)")
 	ofMemory    = anyOf("memory|heap")
 	ofHistogram = anyOf("count")
