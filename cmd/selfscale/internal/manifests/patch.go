@@ -53,7 +53,27 @@ func (o *Object) PatchAutoscaler(values map[string]any) *Patch {
 			tested = append(tested, trigger+"/type", trigger+"/metadata/query", field)
 		}
 	}
-	return o.patch(tested, values, o.live()) // KEDA adds empty fields
+	p := o.patch(tested, values, o.live()) // KEDA adds empty fields
+	if o.live() {                          // any change has another generation
+		return p
+	}
+	p.Ops = testAbsent(o.Object, p.Ops)
+	p.ForManifest = testAbsent(o.written, p.ForManifest)
+	return p
+}
+
+// testAbsent puts a test before each operation that adds a field which the object lacks. Otherwise that
+// operation would replace what somebody has put there since. To Kubernetes, a missing field equals null.
+func testAbsent(object map[string]any, ops []Op) (out []Op) {
+	for _, op := range ops {
+		_, exists := at(object, op.Path)
+		_, parentExists := at(object, path.Dir(op.Path))
+		if op.Op == "add" && parentExists && !exists {
+			out = append(out, Op{"test", op.Path, json.RawMessage("null")})
+		}
+		out = append(out, op)
+	}
+	return out
 }
 
 // patch tests fields and sets others. Whole says that the tested fields have nothing that the object lacks.
