@@ -303,6 +303,7 @@ login:
   # -- URL of the page, as browsers see it. The client must allow redirects to /login/callback below it.
   url: ""
   # -- Scopes besides openid. They must give the claims that the cluster takes user and groups from.
+  # Of this default list, only those that the provider offers are asked for. Any other list is sent as it is.
   scopes: [email, profile, groups]
   # -- Secret with sessionKey, at least 32 random characters, and, if the provider needs them,
   # clientSecret and ca.crt. It is read at the start.

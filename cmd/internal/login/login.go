@@ -19,6 +19,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -44,13 +45,15 @@ const (
 )
 
 type login struct {
-	issuer  string
-	page    url.URL
-	client  oauth2.Config // without the endpoint
-	web     *http.Client
-	cluster access.Reviewer
-	cookies *jar
-	log     *slog.Logger
+	issuer string
+	page   url.URL
+	client oauth2.Config // without the endpoint
+	// onlyOffered means that the scopes are the defaults, of which a provider may refuse some.
+	onlyOffered bool
+	web         *http.Client
+	cluster     access.Reviewer
+	cookies     *jar
+	log         *slog.Logger
 
 	provider atomic.Pointer[oidc.Provider]
 }
@@ -87,7 +90,7 @@ func New(o pageflags.Login, cluster access.Reviewer, log *slog.Logger) (api.Logi
 		}
 	}
 	return &login{
-		issuer: o.Issuer, page: *page, cluster: cluster, log: log, cookies: newJar(secrets["sessionKey"], page),
+		issuer: o.Issuer, page: *page, cluster: cluster, log: log, cookies: newJar(secrets["sessionKey"], page), onlyOffered: o.Scopes == pageflags.DefaultScopes,
 		web: &http.Client{Transport: transport, Timeout: 10 * time.Second},
 		client: oauth2.Config{
 			ClientID: o.ClientID, ClientSecret: secrets["clientSecret"], RedirectURL: page.JoinPath("login", "callback").String(),
@@ -116,7 +119,24 @@ func (l *login) discover(ctx context.Context) (p *oidc.Provider, _ *oauth2.Confi
 	}
 	client := l.client
 	client.Endpoint = p.Endpoint()
+	if l.onlyOffered {
+		client.Scopes = offeredBy(p, client.Scopes)
+	}
 	return p, &client, nil
+}
+
+// offeredBy returns the scopes that a provider lists as supported, or all if it lists none. Entra ID,
+// Google and Keycloak refuse a login that asks for the scope groups.
+func offeredBy(p *oidc.Provider, scopes []string) []string {
+	var discovery struct {
+		Supported []string `json:"scopes_supported"`
+	}
+	if p.Claims(&discovery) != nil || len(discovery.Supported) == 0 {
+		return scopes
+	}
+	return slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool {
+		return scope != oidc.ScopeOpenID && !slices.Contains(discovery.Supported, scope)
+	})
 }
 
 // begun is what a browser keeps while it is at the provider.
@@ -149,6 +169,11 @@ func (l *login) Finish(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	l.cookies.remove(w, name)
+	if code := r.FormValue("error"); code != "" {
+		refusal := fmt.Errorf("%.100q: %.300q", code, r.FormValue("error_description"))
+		l.refuse(w, http.StatusForbidden, "the provider has refused it with "+refusal.Error(), refusal)
+		return
+	}
 	token, err := l.token(r, b)
 	if err != nil {
 		l.refuse(w, http.StatusForbidden, "the provider has given no valid ID token", err)
@@ -169,9 +194,6 @@ func (l *login) Finish(w http.ResponseWriter, r *http.Request) {
 
 // token returns the ID token for the answer of the provider.
 func (l *login) token(r *http.Request, b begun) (string, error) {
-	if refusal := r.FormValue("error"); refusal != "" {
-		return "", fmt.Errorf("%.100s: %.300s", refusal, r.FormValue("error_description"))
-	}
 	ctx := oidc.ClientContext(r.Context(), l.web)
 	provider, client, err := l.discover(ctx)
 	if err != nil {

@@ -18,6 +18,9 @@ type Flags struct {
 // Login describes the login through an OIDC provider. Without an issuer, there is none.
 type Login struct{ Issuer, ClientID, URL, Scopes, Secrets string }
 
+// DefaultScopes are asked for as far as the provider offers them. Any other list is sent as it is.
+const DefaultScopes = "email,profile,groups"
+
 // Register adds the flags.
 func (o *Flags) Register(f *flag.FlagSet) {
 	f.Float64Var(&o.Prices.CoreHour, "price-core-hour", 0, "`price` of a CPU core for an hour, which turns savings into money")
@@ -26,7 +29,7 @@ func (o *Flags) Register(f *flag.FlagSet) {
 	f.StringVar(&o.Login.Issuer, "login-issuer", "", "`URL` of the cluster's OIDC provider, through which people log in (default: no login)")
 	f.StringVar(&o.Login.ClientID, "login-client-id", "", "`ID` of a client there, whose tokens the cluster accepts")
 	f.StringVar(&o.Login.URL, "login-url", "", "`URL` of the page, as browsers see it")
-	f.StringVar(&o.Login.Scopes, "login-scopes", "email,profile,groups", "`scopes` to ask for, besides openid")
+	f.StringVar(&o.Login.Scopes, "login-scopes", DefaultScopes, "`scopes` to ask for, besides openid; of the default ones, only those that the provider offers")
 	f.StringVar(&o.Login.Secrets, "login-secrets", "", "`folder` with the file sessionKey and, if the provider needs them, clientSecret and ca.crt")
 }
 
