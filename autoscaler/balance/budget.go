@@ -87,13 +87,13 @@ func (p *Past) Charge(k *framework.Candidate, c *schemas.Choice) {
 	recent.learn(k, c)
 	costs := recent.costs(k.Previous, &a, c)
 
-	period := budget.Period{End: end}
+	period, scheduledAt := budget.Period{End: end}, scheduled(k)
 	for i := max(0, recent.minute(first)); i < len(costs.minutes); i++ {
 		m := costs.minutes[i]
 		if math.IsNaN(m.alone) {
 			continue
 		}
-		free := scheduled(k, recent.at(i))
+		free := scheduledAt(recent.at(i))
 		period.Minutes++
 		period.Alone += m.alone
 		period.Added += budget.Added(m.pods, m.alone, free)
@@ -129,23 +129,11 @@ func (p *Past) learn(k *framework.Candidate, c *schemas.Choice) {
 	}
 }
 
-// scheduled returns the floor that people have asked for in a minute. The budget does not pay for it.
-func scheduled(k *framework.Candidate, at time.Time) int32 {
-	floor := k.Policy.MinReplicas
+// scheduled returns a function for the floor that people have asked for at a time. The budget does not pay for it.
+func scheduled(k *framework.Candidate) func(time.Time) int32 {
 	if k.Previous == nil {
-		return floor
+		return func(time.Time) int32 { return k.Policy.MinReplicas }
 	}
-	// A floor rises up to one decision and a lead time early, and falls up to one decision late.
-	p := &k.Previous.Policy
-	for i := range p.Announced {
-		o, ok := p.Announced[i].Next(at.Add(-schemas.DefaultStep))
-		if !ok || o.Start.After(at.Add(schemas.DefaultStep+replicas.Covered(p.LeadTime))) {
-			continue
-		}
-		if o.Times > 0 {
-			floor = max(floor, k.Previous.FloorAt(at))
-		}
-		floor = max(floor, min(o.MinReplicas, k.Previous.FloorAt(at)))
-	}
-	return floor
+	announced := replicas.Scheduled(k.Previous)
+	return func(at time.Time) int32 { return max(k.Policy.MinReplicas, min(announced, k.Previous.FloorAt(at))) }
 }

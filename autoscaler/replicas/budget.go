@@ -67,3 +67,10 @@ func explainBudget(d *schemas.Decision) {
 		a.Message = limited + " A larger budget would allow the whole floor. How many bad minutes that prevents is unknown, because the nightly tuning does not choose the floors of this workload."
 	}
 }
+
+// Scheduled returns the highest floor that [Announce] finds for a decision, also on the way to a later
+// announcement. The budget does not pay for it.
+func Scheduled(d *schemas.Decision) int32 {
+	n, _ := announcedAhead(d, d.From, d.To, d.To.Add(-d.Policy.LeadTime))
+	return n
+}

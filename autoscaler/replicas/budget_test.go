@@ -43,6 +43,16 @@ func TestAnExhaustedBudgetLeavesOnlyWhatPeopleHaveAskedFor(t *testing.T) {
 	}
 }
 
+func TestTheWayToAnAnnouncedFloorIsScheduledToo(t *testing.T) {
+	in := needsNine(schemas.BudgetAccount{Exhausted: true})
+	in.Policy.MaxReplicas, in.Policy.ScaleUp = 100, &schemas.ScaleUpLimit{Pods: 1, PeriodSeconds: 60}
+	in.Policy.Announced = schemas.Announcements{{Name: "sale", Start: "10:00", End: "11:00", MinReplicas: 90}}
+	d := replicas.Plan(in)
+	if replicas.Announce(&d); d.MinReplicas < 30 || replicas.Scheduled(&d) != d.MinReplicas {
+		t.Errorf("an hour before 90 pods are due, the floor is %d, of which %d are scheduled", d.MinReplicas, replicas.Scheduled(&d))
+	}
+}
+
 func TestTheBudgetWarningSaysWhatALargerOneWouldBuy(t *testing.T) {
 	choice := &schemas.Choice{
 		Days: 7, Alone: schemas.Outcome{Short: 700, Hours: 100}, Floor: schemas.Outcome{Quantile: .75, Short: 400, Hours: 140},
