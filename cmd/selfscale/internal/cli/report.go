@@ -129,9 +129,9 @@ type ReportOptions struct {
 	Protection string
 	// Budget is that of a policy, in percent. It is nil for the default.
 	Budget *int32
-	Prices     Prices
-	GPUs       float64 // of a pod, where the source does not know them
-	Output     string  // TableOutput, CSVOutput or JSONOutput
+	Prices Prices
+	GPUs   float64 // of a pod, where the source does not know them
+	Output string  // TableOutput, CSVOutput or JSONOutput
 	// Out is the file of a page with charts, or "". Write is a folder for policies and patches, or
 	// "".
 	Out, Write string
