@@ -58,7 +58,7 @@ func New(config Config) (*Bucket, error) {
 		Creds:     config.Credentials,
 		Secure:    !config.Insecure,
 		Region:    config.Region,
-		Transport: config.Transport,
+		Transport: closingRefusals{config.Transport},
 		// Bucket has its own retries. A conditional write must know whether an
 		// earlier attempt may have succeeded.
 		MaxRetries: 1,
