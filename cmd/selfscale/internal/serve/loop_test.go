@@ -14,6 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/apache/arrow/go/v15/parquet/compress"
+
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/savings"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
@@ -79,6 +81,16 @@ type trial struct {
 	quick       *quick // nil with whole
 	twins       *sim.Cluster
 	with, alone map[schemas.ComponentID]course
+}
+
+// Parquet's library makes one encoder and one decoder for the process, at their first use. Their channels
+// must not belong to the synctest bubble of one trial, or the next trial would crash.
+func init() {
+	zstd, err := compress.GetCodec(compress.Codecs.Zstd)
+	if err != nil {
+		panic(err)
+	}
+	zstd.Decode(nil, zstd.Encode(nil, []byte("first use")))
 }
 
 func (x *trial) run(t *testing.T, workloads []sim.Workload) {
