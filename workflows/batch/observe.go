@@ -86,7 +86,12 @@ func one(j *batchv1.Job, pods []corev1.Pod, r workflows.StepRecord, before []wor
 // finish completes a record whose phase is final. It also completes the record of a
 // stopped Job after the end of its pods.
 func finish(j *batchv1.Job, r workflows.StepRecord) workflows.StepRecord {
-	if !r.Phase.Done() && j.Spec.Suspend != nil && *j.Spec.Suspend && j.Status.Active == 0 && (j.Status.Terminating == nil || *j.Status.Terminating == 0) {
+	suspended := j.Spec.Suspend != nil && *j.Spec.Suspend
+	podsEnded := j.Status.Active == 0 && (j.Status.Terminating == nil || *j.Status.Terminating == 0)
+	// Kubernetes may count the pod that a stop has killed as a failure of the Job. Its exit code is then
+	// that of a signal, or unknown because the pod is gone.
+	killed := r.Phase == workflows.Failed && (r.ExitCode == nil || *r.ExitCode > 128)
+	if suspended && (killed || !r.Phase.Done() && podsEnded) {
 		r.Phase, r.Message, r.ExitCode = workflows.Stopped, "the run was stopped", nil
 		if r.Attempts == 0 {
 			r.Phase = workflows.Omitted
