@@ -24,8 +24,9 @@ func TestALiveFloorFollowsTheUsage(t *testing.T) {
 	}
 	r, began := newRelease(t, c), time.Now().UTC()
 	url := r.prometheus(t, 4, series{"shop", "web", func(at time.Time) float64 {
-		if int(began.Sub(at).Hours()) == 60 {
-			return .1 // a live floor stays near what was once needed
+		// A live floor stays near what was needed before. A peak on a single day would count as an incident.
+		if hours := int(began.Sub(at).Hours()); hours == 60 || hours == 36 {
+			return .1
 		}
 		return .01
 	}})
