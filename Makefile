@@ -124,7 +124,7 @@ test-oracle: ## compare our model of the HPA with Kubernetes' own code (at most 
 test-prometheus: ## read weeks of usage from Debian's Prometheus 2 and 3 and VictoriaMetrics (at most 30 minutes)
 	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH" $(GO) test -count=1 -tags prometheus -v -run '^TestServer' ./controller/cluster/prometheus ./cmd/selfscale/internal/report
 
-test-release: ## run GoReleaser for a tag, against a stand-in for GitHub (at most 30 minutes)
+test-release: ## run GoReleaser for a tag, against a stand-in for GitHub (about 6 minutes)
 	GOBIN='$(abspath bin)' $(GO) install $(GORELEASER)
 	$(GO) test -count=1 -timeout 30m -tags release ./test/release -args -goreleaser '$(abspath bin/goreleaser)'
 
@@ -136,13 +136,13 @@ test-pause: ## pause a thousand workloads on a real API server (at most 30 minut
 	$(GO) build -o bin/ ./cmd/selfscale
 	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run Pause . -args -selfscale '$(abspath bin/selfscale)'
 
-test-life: ## run the closed loop with all kinds of pods, and with rollouts, outages and incidents (at most 3 hours)
+test-life: ## run the closed loop with all kinds of pods, and with rollouts, outages and incidents (about 10 minutes)
 	$(MAKE) test-closed-loop LOOP='-long -life .'
 
-test-patches: ## try the patches of the report for 500 generated workloads on a real API server (at most 30 minutes)
+test-patches: ## try the patches of the report for 500 generated workloads on a real API server (about 2 minutes)
 	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run EachWrittenPatch . -args -patched 500
 
-test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (at most 3 hours)
+test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (about 15 minutes)
 	$(MAKE) test-closed-loop LOOP='-mixtures 200'
 
 test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Prometheus (at most 2 hours)
