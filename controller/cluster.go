@@ -117,6 +117,9 @@ type State struct {
 	Shortage *schemas.Shortage
 	// Budget says that the budget limits the floors, and what a larger one would buy. It is otherwise empty.
 	Budget string
+	// Unapplied says that the autoscaler is below the floor of the newest decision, and why. It is otherwise
+	// empty.
+	Unapplied string
 }
 
 // Good reports whether the newest decision is as it should be: its floor applies, or would apply

@@ -27,6 +27,7 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 	states := make([]State, 0, len(found))
 	after := make(map[schemas.ComponentID]State, len(found))
 	var on []schemas.ComponentID
+	pending, shortSince := false, map[schemas.ComponentID]time.Time{}
 	for i := range found {
 		x := found[i]
 		if live, ok := shadows[x.ID]; ok && x.Mode == schemas.Shadow && !x.Held {
@@ -36,10 +37,14 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		if s.LastForecast.IsZero() {
 			s.LastForecast = before[s.ID].LastForecast
 		}
-		states = append(states, s)
-		after[s.ID] = s
 		old, known := before[s.ID]
 		d := f.decisions[s.ID]
+		if since := s.noteShortfall(d, c.shortSince[s.ID], now); !since.IsZero() {
+			shortSince[s.ID] = since
+		}
+		states = append(states, s)
+		after[s.ID] = s
+		pending = pending || d != nil && d.Pending
 		givenBack := d != nil && c.plateauUnder(d) != nil // a run with the same samples would take it again
 		if undecided(&s.Component, &old.Component, known, d) || !givenBack && c.missing.tell(&s.Component, d, f.read, now) {
 			on = append(on, s.ID)
@@ -47,6 +52,10 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		if d != nil {
 			next = earlier(next, d.Moves, now)
 		}
+	}
+	c.shortSince = shortSince
+	if pending {
+		c.kick("pending")
 	}
 	if c.missing.unexplained(f.read) {
 		c.mu.Lock()

@@ -15,6 +15,8 @@
 //	             a change       somebody has removed; writes the next floor of a decision when
 //	                            its time has come. It needs only the cluster, and works while
 //	                            Argo and the store do not.
+//	pending      after a run,   writes the floors that the run could not write, with a backoff for
+//	             until done     each one, see [PendingWriter]
 //	live         after each     computes and writes the floors that the usage of the last minutes
 //	             reading        asks for, and looks for pods at a ceiling, see package live
 //	components   every minute,  creates a policy for each new service; updates the status of
@@ -115,9 +117,10 @@ type Controller struct {
 	drift   accuracy.Drift // of the last turn of the task accuracy; no other task uses it
 	// ledger and balanced belong to the task balance. Balanced is the end of the data of its
 	// last table.
-	ledger   balance.Ledger
-	missing  missing // belongs to the task components
-	balanced time.Time
+	ledger     balance.Ledger
+	missing    missing                           // belongs to the task components
+	shortSince map[schemas.ComponentID]time.Time // the same, see [State.noteShortfall]
+	balanced   time.Time
 	// followers belong to the task live.
 	followers map[schemas.ComponentID]*follower
 	plateaus  atomic.Pointer[map[schemas.ComponentID]*plateau] // from its last turn
@@ -176,6 +179,9 @@ func New(c Config) (*Controller, error) {
 		{name: "balance", every: reviewInterval, timeout: balanceTimeout, turn: x.today},
 		{name: "accuracy", every: reviewInterval, timeout: reviewTimeout, turn: x.review},
 		{name: "runs", every: runsInterval, timeout: time.Minute, turn: runs.turn},
+	}
+	if _, ok := c.Cluster.(PendingWriter); ok {
+		x.tasks = append(x.tasks, &task{name: "pending", every: time.Minute, timeout: 2 * time.Minute, turn: x.writePending})
 	}
 	if c.Usage != nil {
 		x.tasks = append(x.tasks, x.task("live", x.live))

@@ -70,6 +70,9 @@ func (c *Controller) readStore(ctx context.Context, now time.Time) error {
 	first := !f.known
 	f.known, f.read = true, now
 	c.mu.Lock()
+	if !decided { // the task pending may have changed them meanwhile
+		f.decisions = c.facts.decisions
+	}
 	c.facts = f
 	recheck := c.recheck
 	c.recheck = false

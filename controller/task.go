@@ -31,7 +31,7 @@ func (c *Controller) loop(ctx context.Context, t *task) {
 		now := c.config.Clock.Now().UTC()
 		next := now.Add(t.every)
 		due, err := c.turn(ctx, t, now)
-		if err == nil && !due.IsZero() && due.Before(next) {
+		if (err == nil || due.After(now)) && !due.IsZero() && due.Before(next) {
 			next = due
 		}
 		if c.sleep(ctx, next, t.kicked) && c.config.Clock.Since(now) < t.rest {

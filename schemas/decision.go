@@ -234,7 +234,12 @@ type Decision struct {
 	Expires       time.Time `json:"expires"`
 	// Applied says whether the floor was written to the cluster.
 	Applied bool `json:"applied"`
+	// Pending means that the run could not write the floor, and that the controller goes on trying.
+	Pending bool `json:"pending,omitempty"`
 }
+
+// NotApplied separates the message of a decision from the reason why its floor was not written.
+const NotApplied = "; not applied: "
 
 // FloorAt returns the floor of a decision at an instant.
 func (d *Decision) FloorAt(at time.Time) int32 { return d.Moves.At(at, d.MinReplicas) }

@@ -359,6 +359,15 @@ type BindPlugin interface {
 	Bind(ctx context.Context, state *CycleState, c *Candidate, d *schemas.Decision) *Status
 }
 
+// ConcurrentBindPlugin is a [BindPlugin] that may be called for several components at the
+// same time. That happens only if all binders of a profile are such plugins. With any other
+// binder, components are bound one by one, in the order of the queue.
+type ConcurrentBindPlugin interface {
+	BindPlugin
+	// Concurrency returns the highest number of calls of Bind at the same time.
+	Concurrency() int
+}
+
 // PostBindPlugin receives each decision after the binding.
 type PostBindPlugin interface {
 	Plugin

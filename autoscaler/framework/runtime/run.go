@@ -35,7 +35,7 @@ type Result struct {
 }
 
 // Run takes components through both cycles: first all forecast cycles, several
-// at a time, then the binding cycle one by one in the order of the queue, all
+// at a time, then the binding cycle in the order of the queue, all
 // Permit plugins before the first Bind.
 // Components that have no forecast come last, by name. The results are in the
 // order of the candidates and depend neither on it nor on the number of
@@ -131,16 +131,6 @@ func remark(c *framework.Candidate, d *schemas.Decision) {
 	d.Message += recentIncident(c)
 	if c.NotReplayed != "" {
 		d.Message += "; the last week is not replayed: " + c.NotReplayed
-	}
-}
-
-// ApplyAll calls the Bind and PostBind plugins for each component, in the order that
-// [Session.Permit] found. Each decision then says whether it was applied.
-func (s *Session) ApplyAll(ctx context.Context, results []Result) {
-	for _, i := range s.queue {
-		if r := &results[i]; !r.interrupted(ctx) {
-			s.framework.applyOne(ctx, r)
-		}
 	}
 }
 
@@ -389,46 +379,6 @@ func settle(plugin string, d *schemas.Decision, before int32, clamps []schemas.C
 		return nil
 	}
 	replicas.LimitMoves(d, before)
-	return nil
-}
-
-// applyOne calls the Bind and PostBind plugins for one component. An error replaces
-// an earlier status that says why the floor is not the one forecast.
-func (f *Framework) applyOne(ctx context.Context, r *Result) {
-	if st := f.write(ctx, r.state, r.Candidate, r.Decision); !st.IsSuccess() {
-		r.Decision.Message += "; not applied: " + st.Message()
-		if r.Status.IsSuccess() || st.Code() == framework.Error {
-			r.Status = st
-		}
-	}
-	for _, p := range f.postBinders {
-		told := guard(p.Name(), func() *framework.Status { p.PostBind(ctx, r.state, r.Candidate, r.Decision); return nil })
-		if !told.IsSuccess() {
-			r.Notes = append(r.Notes, Note{Plugin: p.Name(), Status: told})
-		}
-	}
-}
-
-// write calls the binders, if the decision may be written: in mode Auto only, and
-// never for a workload that cannot be scaled or that somebody else scales. A decision
-// that is read back from the record must have been made in mode Auto, too. It returns
-// nil also where nothing was to be written.
-func (f *Framework) write(ctx context.Context, state *framework.CycleState, c *framework.Candidate, d *schemas.Decision) *framework.Status {
-	if c.Policy.Mode != schemas.Auto || d.Policy.Mode != schemas.Auto || c.Target.Hindrance() != "" || c.Policy.Validate() != nil {
-		return nil
-	}
-	for _, p := range f.binders {
-		st := guard(p.Name(), func() *framework.Status { return p.Bind(ctx, state, c, d) })
-		switch st.Code() {
-		case framework.Success:
-			d.Applied = true
-			return nil
-		case framework.Skip:
-			continue
-		default:
-			return only(st, framework.Rejected)
-		}
-	}
 	return nil
 }
 

@@ -10,7 +10,7 @@
 {{- $_ := set $own "standalone" (list "settings" "set" "tell" "retell") -}}
 {{- else -}}
 {{- $_ := set $watched "inference" (list "see" "bind" "release" "tell") -}}
-{{- if .Values.controller.enabled }}{{ $_ := set $watched "controller" (concat $see (list "follow" "release" "tell" "retell" "policies")) }}{{ end -}}
+{{- if .Values.controller.enabled }}{{ $_ := set $watched "controller" (concat $see (list "follow" "create" "release" "tell" "retell" "policies")) }}{{ end -}}
 {{- if .Values.api.enabled }}{{ $_ := set $watched "api" (list "see" "manage") }}{{ end -}}
 {{- if eq .Values.engine "argo" -}}
 {{- range list "collector" "dataset" "trainer" "inference" "workflows" }}{{ $_ := set $own . (list "executor") }}{{ end -}}
@@ -100,6 +100,13 @@
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [create, update]
+{{- end }}
+
+{{- define "self-scaling.rules.create" }}
+# An HPA of ours that a run could not create.
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [create]
 {{- end }}
 
 {{- define "self-scaling.rules.release" }}

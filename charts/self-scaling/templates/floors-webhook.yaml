@@ -24,6 +24,9 @@ webhooks:
       {{- include "self-scaling.floors.rules" . | nindent 6 }}
     matchConditions:
       {{- include "self-scaling.floors.conditions" . | nindent 6 }}
+      # With this option, self-scaling marks its own writes that must not wait for the webhook.
+      - name: not-past
+        expression: "!(request.options.?fieldManager.orValue('') == 'self-scaling' && request.options.?fieldValidation.orValue('') == 'Warn')"
 ---
 apiVersion: v1
 kind: Service

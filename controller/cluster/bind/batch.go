@@ -16,8 +16,13 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// workers is the number of autoscalers that are written at a time.
-const workers = 8
+const (
+	// workers is the number of autoscalers that are written at a time.
+	workers = 32
+	// QPS is the limit of requests a second for a client that writes floors. It is a limit of its own, so
+	// that floors wait for nothing else. An autoscaler needs one request or, without admission, two.
+	QPS = 200
+)
 
 // job is the work on one autoscaler of many.
 type job struct {
@@ -74,15 +79,15 @@ func work(ctx context.Context, client *cluster.Client, jobs []*job, now time.Tim
 		w.Arrival = now.Add(time.Since(begun).Truncate(time.Second))
 		return w
 	}
-	workqueue.ParallelizeUntil(ctx, workers, len(jobs), func(i int) {
+	var s sender
+	failures := parallel(ctx, len(jobs), func(i int) (err error) {
 		j := jobs[i]
-		defer func() { // the caller cannot recover for this goroutine
-			if r := recover(); r != nil {
-				j.err = schemas.Errorf(schemas.CodeInternal, "write %s panicked: %v", j.key(), r)
-			}
-		}()
-		j.Outcome, j.err = write(ctx, client, j.after, now, arriving)
+		j.Outcome, err = s.write(ctx, client, j.after, now, arriving)
+		return err
 	})
+	for i, err := range failures {
+		jobs[i].err = err
+	}
 	var done []*job
 	errs := []error{ctx.Err()}
 	for _, j := range jobs {
@@ -91,4 +96,19 @@ func work(ctx context.Context, client *cluster.Client, jobs []*job, now time.Tim
 		}
 	}
 	return done, errors.Join(errs...)
+}
+
+// parallel calls do for each index below n, several at a time, and returns the error of each call. After
+// ctx has ended, it starts no more calls.
+func parallel(ctx context.Context, n int, do func(i int) error) []error {
+	errs := make([]error, n)
+	workqueue.ParallelizeUntil(ctx, workers, n, func(i int) {
+		defer func() { // the caller cannot recover for this goroutine
+			if r := recover(); r != nil {
+				errs[i] = schemas.Errorf(schemas.CodeInternal, "a write panicked: %v", r)
+			}
+		}()
+		errs[i] = do(i)
+	})
+	return errs
 }

@@ -22,6 +22,7 @@ package bind
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -41,19 +42,30 @@ const (
 	OwnedHPAName     = "OwnedHPA"
 )
 
-// Writer writes the floors of one run. It updates the autoscalers in the components
-// after each write.
+// Writer writes the floors of one run, several at a time. It updates the autoscalers in the
+// components after each write. It marks a decision that it could not write as pending, for
+// [Keeper.Write].
 type Writer struct {
 	// Stop is asked before each write. If it returns a reason, such as a pause that has begun since the
-	// components were read, the decision is rejected. It is optional.
+	// components were read, the decision is rejected. It is optional, and is called from several
+	// goroutines.
 	Stop func(context.Context, schemas.ComponentID) string
 	// Clock tells when a floor is written, which may be minutes after the time of its run. Scale-up policies
 	// count from then. Without it, they count from the time of the run.
 	Clock clock.PassiveClock
+	// Patience is the time after the first write from which decisions are left pending, so that a slow API
+	// server does not keep a run from publishing them. With 0, there is no limit.
+	Patience time.Duration
 
 	client     *cluster.Client
+	sender     sender
 	components map[schemas.ComponentID]*cluster.Component
-	changes    map[schemas.ComponentID]Change
+	workloads  map[cluster.Ref]*sync.Mutex // two components may have the same autoscaler
+	begun      func() time.Time            // the time of the first write
+	yields     bool                        // to the record of a newer decision
+
+	mu      sync.Mutex
+	changes map[schemas.ComponentID]Change
 }
 
 // Change is a change of the minimum number of replicas in an autoscaler. A number is
@@ -65,6 +77,8 @@ type Change struct {
 
 // Change returns the change for a component, or false if there is none.
 func (w *Writer) Change(id schemas.ComponentID) (Change, bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	c, ok := w.changes[id]
 	return c, ok
 }
@@ -92,9 +106,12 @@ func equal(a, b *int32) bool { return a == b || a != nil && b != nil && *a == *b
 
 // NewWriter returns a writer for the components of [cluster.Client.Components].
 func NewWriter(client *cluster.Client, components []*cluster.Component) *Writer {
-	w := &Writer{client: client, components: make(map[schemas.ComponentID]*cluster.Component, len(components)), changes: map[schemas.ComponentID]Change{}}
+	w := &Writer{
+		client: client, components: make(map[schemas.ComponentID]*cluster.Component, len(components)), workloads: map[cluster.Ref]*sync.Mutex{},
+		begun: sync.OnceValue(time.Now), changes: map[schemas.ComponentID]Change{},
+	}
 	for _, c := range components {
-		w.components[c.ID] = c
+		w.components[c.ID], w.workloads[c.Ref()] = c, &sync.Mutex{}
 	}
 	return w
 }
@@ -123,18 +140,34 @@ func OwnedHPA(w *Writer) framework.BindPlugin {
 // Name returns the binder's name.
 func (b *binder) Name() string { return b.name }
 
+// Concurrency implements [framework.ConcurrentBindPlugin].
+func (*binder) Concurrency() int { return workers }
+
 // Bind implements [framework.BindPlugin]. It skips components of other binders.
 func (b *binder) Bind(ctx context.Context, _ *framework.CycleState, c *framework.Candidate, d *schemas.Decision) *framework.Status {
 	component := b.components[c.Component]
 	if component == nil {
 		return framework.NewStatus(framework.Skip, "", c.Component.String()+" is not in the cluster")
 	}
+	if writes := component.Owner.User != nil || c.Policy.CreateHPA; writes && b.Patience > 0 && time.Since(b.begun()) > b.Patience {
+		d.Pending = true
+		return framework.NewStatus(framework.Rejected, d.Reason, fmt.Sprintf("the API server has not taken all floors within %s, so this one is written later", b.Patience))
+	}
+	workload := b.workloads[component.Ref()]
+	workload.Lock()
+	defer workload.Unlock()
 	before := inCharge(component)
-	defer func() {
-		if after := inCharge(component); !equal(before, after) {
-			b.changes[component.ID] = Change{component.ID, before, after}
-		}
-	}()
+	status := b.bindComponent(ctx, component, c, d)
+	d.Pending = status.Code() == framework.Error
+	if after := inCharge(component); !equal(before, after) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.changes[component.ID] = Change{component.ID, before, after}
+	}
+	return status
+}
+
+func (b *binder) bindComponent(ctx context.Context, component *cluster.Component, c *framework.Candidate, d *schemas.Decision) *framework.Status {
 	if why := component.Target.Hindrance(); why != "" {
 		if err := b.releaseAll(ctx, component); err != nil {
 			return framework.AsStatus(err)
@@ -178,10 +211,16 @@ func (w *Writer) carryOut(ctx context.Context, a *cluster.Autoscaler, now time.T
 	if w.Clock != nil {
 		decision.Arrival = w.Clock.Now()
 	}
-	done, err := write(ctx, w.client, a, now, always(decision))
+	wished := always(decision)
+	if w.yields {
+		wished = unlessOutdated(decision)
+	}
+	done, err := w.sender.write(ctx, w.client, a, now, wished)
 	switch marks := a.Object.GetAnnotations(); {
 	case err != nil:
 		return framework.AsStatus(err)
+	case w.yields && outdated(decision.Decision, a):
+		return framework.NewStatus(framework.Rejected, schemas.FloorKept, a.String()+" has the floor of a newer decision")
 	case done.Foreign:
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, fmt.Sprintf("%s has a floor of the installation in namespace %.63q", a, marks[cluster.AnnotationInstallation]))
 	case cluster.IsPaused(a.Object):

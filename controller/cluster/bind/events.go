@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -115,19 +116,32 @@ func spell(n *int32) string {
 func (e *Events) Send(ctx context.Context) (sent, passed int, err error) {
 	pending := e.pending
 	e.pending = nil
-	for _, event := range pending {
-		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(event)
-		if err == nil {
-			_, err = e.writer.client.Dynamic.Resource(corev1.SchemeGroupVersion.WithResource("events")).Namespace(event.Namespace).
-				Create(ctx, &unstructured.Unstructured{Object: fields}, metav1.CreateOptions{FieldManager: cluster.FieldManager})
-		}
+	var created atomic.Int64
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	parallel(ctx, len(pending), func(i int) error {
+		err := e.create(ctx, pending[i])
 		switch {
 		case err == nil:
-			sent++
-		case apierrors.IsAlreadyExists(err):
-		default:
-			return sent, len(pending) - sent + e.passed, cluster.Error("create Event in "+event.Namespace, err)
+			created.Add(1)
+		case !apierrors.IsAlreadyExists(err):
+			stop(cluster.Error("create Event in "+pending[i].Namespace, err))
 		}
+		return nil
+	})
+	sent = int(created.Load())
+	if ctx.Err() != nil {
+		return sent, len(pending) - sent + e.passed, context.Cause(ctx)
 	}
 	return sent, e.passed, nil
+}
+
+func (e *Events) create(ctx context.Context, event *corev1.Event) error {
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(event)
+	if err != nil {
+		return err
+	}
+	_, err = e.writer.client.Dynamic.Resource(corev1.SchemeGroupVersion.WithResource("events")).Namespace(event.Namespace).
+		Create(ctx, &unstructured.Unstructured{Object: fields}, metav1.CreateOptions{FieldManager: cluster.FieldManager})
+	return err
 }

@@ -2,12 +2,8 @@ package bind
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"sync"
 	"time"
-
-	"k8s.io/client-go/util/workqueue"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/internal/floor"
@@ -152,65 +148,4 @@ func tally(done []*job) (t Reconciled) {
 		}
 	}
 	return t
-}
-
-// Keeper does the work of [Reconcile] again and again, from a copy of the autoscalers. It works by key:
-// only an autoscaler that is due causes requests, and one that keeps failing waits longer each time,
-// without delaying the others.
-type Keeper struct {
-	client     *cluster.Client
-	namespaces []string
-
-	mu      sync.Mutex
-	backoff workqueue.TypedRateLimiter[string]
-	failed  map[string]failure
-}
-
-type failure struct {
-	err   error
-	until time.Time
-}
-
-// NewKeeper returns a keeper for the namespaces or, if none is given, for all of them.
-func NewKeeper(client *cluster.Client, namespaces ...string) *Keeper {
-	return &Keeper{client: client, namespaces: namespaces, backoff: workqueue.NewTypedItemExponentialFailureRateLimiter[string](time.Second, 30*time.Second)}
-}
-
-func (k *Keeper) pending(all *cluster.Autoscalers, now time.Time, wished wisher) []*job {
-	return pending(inScope(all, k.client.Installation, k.namespaces), k.client.Installation, now, wished)
-}
-
-// Due is [Due] for the records of the keeper's installation.
-func (k *Keeper) Due(all *cluster.Autoscalers, now time.Time, giveBack GiveBack) bool {
-	return len(k.pending(all, now, upkeep(all, floor.Tick, giveBack))) > 0
-}
-
-// Reconcile is [Reconcile] for autoscalers that may come from a cache. The API server refuses a write
-// that rests on an outdated one, which is then read and decided again.
-func (k *Keeper) Reconcile(ctx context.Context, all *cluster.Autoscalers, now time.Time, giveBack GiveBack) (Reconciled, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	wished, failed := upkeep(all, floor.Tick, giveBack), map[string]failure{}
-	var errs []error
-	jobs := slices.DeleteFunc(k.pending(all, now, wished), func(j *job) bool {
-		f := k.failed[j.key()]
-		waits := now.Before(f.until) && k.backoff.NumRequeues(j.key()) > 1
-		if waits {
-			failed[j.key()], errs = f, append(errs, f.err)
-		}
-		return waits
-	})
-	done, err := work(ctx, k.client, jobs, now, wished)
-	for _, j := range jobs {
-		if j.err != nil {
-			failed[j.key()] = failure{j.err, now.Add(k.backoff.When(j.key()))}
-		}
-	}
-	for key := range k.failed {
-		if _, still := failed[key]; !still {
-			k.backoff.Forget(key)
-		}
-	}
-	k.failed = failed
-	return tally(done), errors.Join(append(errs, err)...)
 }

@@ -94,7 +94,7 @@ func ListBorrowed(ctx context.Context, client *cluster.Client, namespaces ...str
 // Release restores the user's number and target in one autoscaler and removes the annotations.
 // It ignores an autoscaler that has no annotation or no longer exists. It updates a.
 func Release(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler) error {
-	_, err := write(ctx, client, a, time.Time{}, always(wish{Intent: floor.Intent{Action: floor.Release}}))
+	_, err := new(sender).write(ctx, client, a, time.Time{}, always(wish{Intent: floor.Intent{Action: floor.Release}}))
 	return err
 }
 
@@ -105,14 +105,14 @@ func (w *Writer) releaseAll(ctx context.Context, c *cluster.Component) error {
 		errs = append(errs, w.releaseOurs(ctx, c))
 	}
 	for _, a := range c.Owner.Users {
-		_, err := write(ctx, w.client, a, time.Time{}, always(wish{Intent: floor.Intent{Action: floor.Withdraw}}))
+		_, err := w.sender.write(ctx, w.client, a, time.Time{}, always(wish{Intent: floor.Intent{Action: floor.Withdraw}}))
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
 
 func (w *Writer) releaseOurs(ctx context.Context, c *cluster.Component) error {
-	_, err := write(ctx, w.client, c.Owner.Ours, time.Time{}, always(wish{Intent: floor.Intent{Action: floor.Remove}}))
+	_, err := w.sender.write(ctx, w.client, c.Owner.Ours, time.Time{}, always(wish{Intent: floor.Intent{Action: floor.Remove}}))
 	if err == nil {
 		c.Owner.Ours = nil
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"reflect"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -133,8 +134,19 @@ func contains(value, patch any) bool {
 	return true
 }
 
+// sender sends the requests of one batch.
+//
+// The chart's webhook gives up the claim of self-scaling to a changed field within the same request, so that
+// no apply of the user can meet it. A webhook that cannot be reached makes each request wait for its timeout
+// instead. So only a request that changes the spec goes through it, and none does once it has failed.
+type sender struct{ unadmitted atomic.Bool }
+
+// pastWebhook is the option by which the chart's webhook knows the requests that it must not see. It has no
+// other effect, because it is the default.
+const pastWebhook = metav1.FieldValidationWarn
+
 // send is the only function that writes to an autoscaler.
-func send(ctx context.Context, objects dynamic.ResourceInterface, o *unstructured.Unstructured, q *request) (*unstructured.Unstructured, error) {
+func (s *sender) send(ctx context.Context, objects dynamic.ResourceInterface, o *unstructured.Unstructured, q *request) (*unstructured.Unstructured, error) {
 	switch {
 	case q.create != nil:
 		return objects.Create(ctx, q.create, metav1.CreateOptions{FieldManager: cluster.FieldManager})
@@ -146,7 +158,15 @@ func send(ctx context.Context, objects dynamic.ResourceInterface, o *unstructure
 	if err != nil {
 		return nil, err
 	}
-	return objects.Patch(ctx, o.GetName(), types.MergePatchType, data, metav1.PatchOptions{FieldManager: cluster.FieldManager})
+	options := metav1.PatchOptions{FieldManager: cluster.FieldManager}
+	if !q.record.Changes() || s.unadmitted.Load() {
+		options.FieldValidation = pastWebhook
+	}
+	written, err := objects.Patch(ctx, o.GetName(), types.MergePatchType, data, options)
+	if err == nil && !q.record.Owned && loan.Claimed(written) {
+		s.unadmitted.Store(true)
+	}
+	return written, err
 }
 
 // wisher returns the wish for an autoscaler in its present state.
@@ -154,12 +174,12 @@ type wisher func(*cluster.Autoscaler) wish
 
 func always(w wish) wisher { return func(*cluster.Autoscaler) wish { return w } }
 
-// mostRequests limits the writes of one call of [write].
+// mostRequests limits the writes of one call of [sender.write].
 const mostRequests = 8
 
 // write sends requests until an autoscaler is as wished, and updates a. It decides again after each
 // answer, and after a conflict. It returns the outcome of the first request that succeeded.
-func write(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, now time.Time, wished wisher) (floor.Outcome, error) {
+func (s *sender) write(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, now time.Time, wished wisher) (floor.Outcome, error) {
 	objects := client.Dynamic.Resource(a.Resource).Namespace(a.Object.GetNamespace())
 	name := a.String() + " in " + a.Object.GetNamespace()
 	done := floor.Outcome{Untouched: true}
@@ -178,7 +198,7 @@ func write(ctx context.Context, client *cluster.Client, a *cluster.Autoscaler, n
 		if sent == mostRequests {
 			return done, schemas.Errorf(schemas.CodeConflict, "write %s: somebody else has changed it after each of %d requests", name, sent)
 		}
-		o, err := send(ctx, objects, a.Object, &q)
+		o, err := s.send(ctx, objects, a.Object, &q)
 		if err == nil && done.Untouched {
 			done = q.Outcome
 		}

@@ -3,11 +3,13 @@
 package clusterinference
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -48,6 +50,7 @@ func New(o Options) jobs.Func {
 }
 
 func (o Options) run(ctx context.Context, env jobs.Env) error {
+	begun := time.Now()
 	profiles := plugins.ProfileNames()
 	if !slices.Contains(profiles, o.Profile.Name) {
 		profiles = append(profiles, o.Profile.Name)
@@ -67,9 +70,13 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	for _, c := range known.Components() {
 		quotas.Limit(c)
 	}
-	writer := bind.NewWriter(o.Client, known.Components())
+	quick, err := o.Client.WithLimit(bind.QPS)
+	if err != nil {
+		return err
+	}
+	writer := bind.NewWriter(quick, known.Components())
 	newest := &recheck{client: o.Client, scope: o.Scope, catalog: known, log: env.Log}
-	writer.Stop, writer.Clock = newest.stop, clock.RealClock{}
+	writer.Stop, writer.Clock, writer.Patience = newest.stop, clock.RealClock{}, patience
 	events := bind.NewEvents(writer, known.About, env.Run, env.Now)
 	own := append([]framework.Plugin{known.Filter(), bind.Floor(writer), bind.ScaledObject(writer), bind.OwnedHPA(writer), events}, o.Own...)
 	c := o.Inference
@@ -85,16 +92,24 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 		return autoscaler.New(p, 0, trained, runtime.Options{Plugins: own})
 	}
 	var refused []error
+	var postponed []*schemas.Decision
 	frozen := 0
 	c.Done = func(set forecasts.Set, results []runtime.Result) {
 		if o.Inference.Done != nil {
 			o.Inference.Done(set, results)
 		}
 		refused, frozen = forbidden(results)
+		postponed = untried(results)
 	}
 	err = inference.New(c)(ctx, env)
+	if len(postponed) > 0 {
+		// The decisions are published, so the controller goes on if this run reaches its deadline.
+		stop := func(id schemas.ComponentID, _ bool) string { return newest.stop(ctx, id) }
+		written, failed := bind.NewKeeper(quick).Write(ctx, env.Now.Add(time.Since(begun)), known.Components(), postponed, stop)
+		env.Log.WarnContext(ctx, "the API server is slow: floors were written after the decisions were published", "late", len(postponed), "applied", len(written.Applied), "error", failed)
+	}
 	if ctx.Err() != nil {
-		return err
+		return cmp.Or(err, schemas.Errorf(schemas.CodeUnavailable, "the run was interrupted: %w", context.Cause(ctx)))
 	}
 	if frozen == 1 && byRule(err) { // it was the only floor to write
 		err = nil
@@ -109,6 +124,20 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 		env.Log.WarnContext(ctx, "not all changed floors are Events", "sent", sent, "passed", passed, "error", failed)
 	}
 	return err
+}
+
+// patience is the time for which a run writes floors before it publishes its decisions. It leaves room
+// within the chart's deadline of five minutes. Only tests change it.
+var patience = 2 * time.Minute
+
+// untried returns the decisions for which the run had no time before it published them.
+func untried(results []runtime.Result) (out []*schemas.Decision) {
+	for i := range results {
+		if r := &results[i]; r.Decision != nil && r.Decision.Pending && r.Status.Code() != framework.Error {
+			out = append(out, r.Decision)
+		}
+	}
+	return out
 }
 
 // forbidden returns the errors of decisions for which a permission is missing, and the number of

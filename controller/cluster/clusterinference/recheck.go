@@ -3,6 +3,7 @@ package clusterinference
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -13,14 +14,14 @@ import (
 // recheckEvery is the time after which a run that writes floors reads the policies again.
 const recheckEvery = 3 * time.Second
 
-// recheck lets a run obey a pause or a change of mode that comes while it is under way. Planning and
-// writing a thousand floors takes minutes.
+// recheck lets a run obey a pause or a change of mode that comes while it is under way.
 type recheck struct {
 	client  *cluster.Client
 	scope   cluster.Scope
 	catalog *catalog.Catalog
 	log     *slog.Logger
 
+	mu       sync.Mutex       // of stop
 	policies cluster.Policies // nil until they have been read again
 	readAt   time.Time
 }
@@ -53,6 +54,8 @@ func (r *recheck) giveBack(id schemas.ComponentID, ours bool) string {
 
 // stop is the [bind.Writer.Stop] of a run.
 func (r *recheck) stop(ctx context.Context, id schemas.ComponentID) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if time.Since(r.readAt) >= recheckEvery {
 		r.read(ctx)
 	}

@@ -18,9 +18,6 @@ import (
 const (
 	// pauseInterval is the time between two looks for a pause of the installation.
 	pauseInterval = 3 * time.Second
-	// keeperQPS limits the requests a second that keep and give back floors. They have a limit of their
-	// own, so that a pause waits for nothing else. An autoscaler needs two.
-	keeperQPS = 200
 	// leaving is the time that a controller takes to give back what needs one. Its pod has 30 seconds.
 	leaving = 20 * time.Second
 	// signingOff is the number of policies whose status it writes at a time.

@@ -45,7 +45,7 @@ type Cluster struct {
 	client *cluster.Client
 	opts   Options
 	cache  *watch.Cache
-	quick  *cluster.Client // with the limit keeperQPS
+	quick  *cluster.Client // with the limit bind.QPS
 	keeper *bind.Keeper
 	paused atomic.Bool // the whole installation
 	// changed has room for one signal. More are not needed, because the receiver
@@ -79,7 +79,7 @@ func New(client *cluster.Client, opts Options) *Cluster {
 	cl := &Cluster{client: client, opts: opts, changed: make(chan struct{}, 1)}
 	cl.cache = watch.New(client, watch.Options{Namespaces: opts.Scope.Namespaces, Changed: cl.change, Clock: opts.Clock, Log: opts.Log})
 	cl.quick = client
-	if quick, err := client.WithLimit(keeperQPS); err == nil { // the same configuration has worked before
+	if quick, err := client.WithLimit(bind.QPS); err == nil { // the same configuration has worked before
 		cl.quick = quick
 	}
 	cl.keeper = bind.NewKeeper(cl.quick, opts.Scope.Namespaces...)

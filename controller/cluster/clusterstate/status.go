@@ -20,6 +20,7 @@ const (
 	reasonNoneManaged  = "NoneManaged"  // no component is in mode Auto
 	reasonNoComponents = "NoComponents" // the service has no component in the cluster
 	reasonInvalid      = "InvalidPolicy"
+	reasonUnapplied    = "FloorNotApplied" // an autoscaler is below its floor
 	reasonNoConflict   = "NoConflict"
 	reasonPaused       = "Paused"
 	reasonOverridden   = "Overridden" // another policy of the service counts
@@ -149,15 +150,17 @@ func ready(states []controller.State) metav1.Condition {
 	for i := range states {
 		s := &states[i]
 		managed = managed || s.Mode == schemas.Auto
-		reason := ""
+		reason, message := "", s.Message
 		switch {
 		case s.Mode == "":
 			reason = reasonInvalid
 		case s.Mode == schemas.Auto && !s.Good():
 			reason = string(s.Reason)
+		case s.Unapplied != "":
+			reason, message = reasonUnapplied, s.Unapplied
 		}
 		if reason != "" {
-			c.Status, c.Reason, c.Message = metav1.ConditionFalse, reason, s.ID.Component+": "+s.Message
+			c.Status, c.Reason, c.Message = metav1.ConditionFalse, reason, s.ID.Component+": "+message
 			return c
 		}
 	}
