@@ -30,6 +30,7 @@
 //	             and when a run [Plan], the first run of an installation, trainings without a
 //	             is due         schedule, see [Training], and an inference soon after a
 //	                            component was switched on or changed, and the review of a day
+//	admission    every minute   proves the webhook by a dry run
 //	sweep        by schedule    deletes old data from the store, see [Retention]
 //
 // # Restarts
@@ -87,6 +88,9 @@ type Config struct {
 	Measured <-chan struct{}
 	// Loads has the readings of the loads that policies name. It is nil without Prometheus.
 	Loads Loads
+
+	// Admission returns an error while the webhook that keeps floors does not work. It is optional.
+	Admission func(context.Context) error
 
 	// Notify receives the changes of state that matter to an operator. It is optional, and must
 	// not block.
@@ -182,6 +186,9 @@ func New(c Config) (*Controller, error) {
 	}
 	if _, ok := c.Cluster.(PendingWriter); ok {
 		x.tasks = append(x.tasks, &task{name: "pending", every: time.Minute, timeout: 2 * time.Minute, turn: x.writePending})
+	}
+	if c.Admission != nil {
+		x.tasks = append(x.tasks, x.task("admission", func(ctx context.Context, _ time.Time) error { return c.Admission(ctx) }))
 	}
 	if c.Usage != nil {
 		x.tasks = append(x.tasks, x.task("live", x.live))

@@ -198,6 +198,8 @@ type Decision struct {
 	// Plateau is the usage at which pods have gone flat under a raised target. While there is
 	// one, the user's own target holds.
 	Plateau *Level `json:"plateau,omitempty"`
+	// HeldUntil is the time until which the floor does not fall, with the reason [TrafficCollapsed].
+	HeldUntil time.Time `json:"heldUntil,omitzero"`
 	// Shortage warns that the forecast of the next day needs more pods than maxReplicas.
 	Shortage *Shortage `json:"shortage,omitempty"`
 	// Incidents are the periods that the run has ignored because they were far above all other days.

@@ -31,7 +31,7 @@ func NewOutlook(d *schemas.Decision, interval time.Duration, decisions int) *Out
 	o := &Outlook{interval: interval, pods: make([]float64, decisions), moving: len(d.Moves) > 0}
 	o.last = schemas.Decision{
 		Time: d.Time, Policy: d.Policy, Formula: d.Formula, Reason: d.Reason, Demands: d.Demands, Memory: d.Memory,
-		MinReplicas: d.MinReplicas, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince, Applied: d.Applied,
+		MinReplicas: d.MinReplicas, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince, Applied: d.Applied, HeldUntil: d.HeldUntil,
 	}
 	o.last.Policy.Choice = nil
 	for i := range o.pods {
@@ -164,6 +164,9 @@ func (o *Outlook) Floors() []int32 {
 		if n := o.pods[i]; !math.IsNaN(n) {
 			d.Demands = []schemas.Demand{{Usage: n, Request: 1, Utilization: 1, Replicas: Ceil(n, 1)}}
 			d.Reason, d.MinReplicas = schemas.FloorKept, limited(&d, max(d.Demands[0].Replicas, Ramp(d.Policy.ScaleUp, d.Policy.MaxReplicas, d.Time.Add(o.interval), o.need)))
+		}
+		if d.Time.Before(o.last.HeldUntil) {
+			d.MinReplicas = max(d.MinReplicas, o.last.MinReplicas)
 		}
 		Announce(&d)
 		d.Applied = true

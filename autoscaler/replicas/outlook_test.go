@@ -2,6 +2,7 @@ package replicas_test
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -81,5 +82,21 @@ func TestOutlookWithoutForecasts(t *testing.T) {
 		if i >= len(got) || got[i] != want[i] {
 			t.Fatalf("with an announced floor, the outlook is %v, want %v", got, want)
 		}
+	}
+}
+
+func TestOutlookKeepsAFloorThatACollapseHolds(t *testing.T) {
+	const interval = 15 * time.Minute
+	start := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC)
+	f := &schemas.Forecast{Resource: schemas.CPU, Origin: start, Step: interval, Levels: []float64{.8}, Values: slices.Repeat([]float64{1.3}, 12)}
+	policy := schemas.DefaultPolicy()
+	d := replicas.Plan(replicas.Input{
+		Now: start, Interval: interval, Policy: policy, Requests: schemas.Requests{schemas.CPU: 1}, Forecasts: map[schemas.Resource]*schemas.Forecast{schemas.CPU: f},
+		Previous: &schemas.Decision{Time: start.Add(-interval), Policy: policy, MinReplicas: 5}, Collapsed: "the usage has collapsed", CollapsedUntil: start.Add(time.Hour),
+	})
+	outlook := replicas.NewOutlook(&d, interval, 5)
+	outlook.Add(f)
+	if got, want := outlook.Floors(), []int32{5, 5, 5, 2, 2}; !slices.Equal(got, want) {
+		t.Errorf("the next floors are %v, want %v", got, want)
 	}
 }

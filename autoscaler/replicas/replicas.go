@@ -100,6 +100,8 @@ type Input struct {
 	// Collapsed says that the usage has suddenly fallen far below all that was ever seen at
 	// this time of the day. It is empty if it has not.
 	Collapsed string
+	// CollapsedUntil is the time at which a collapse stops holding the floor.
+	CollapsedUntil time.Time
 }
 
 // NeedFactor is how far above all that was ever needed a floor may be.
@@ -272,6 +274,7 @@ func Plan(in Input) schemas.Decision {
 	Conclude(&d)
 	if in.Collapsed != "" && !classic && d.MinReplicas < floorBefore(&d) {
 		Keep(&d, schemas.TrafficCollapsed, in.Collapsed)
+		d.HeldUntil = in.CollapsedUntil
 		withinBudget(&d)
 	}
 	return d

@@ -164,7 +164,7 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 	p.loop = controller.Config{
 		Cluster: p.watched, Changed: p.watched.Changed(), Runs: runs.Submitter(p.engine.Submitter), Pipelines: p.engine.Pipelines, Store: p.openStore,
 		Usage: p.sampler, Loads: s.loads.open(install.Prometheus, log), Measured: p.sampler.Measured(),
-		Plans: plans, Suspended: p.engine.Suspended,
+		Plans: plans, Suspended: p.engine.Suspended, Admission: admission.Check(p.client, s.webhook, scope.Namespaces...),
 		Backfill: time.Duration(install.Backfill),
 		Training: controller.Training{
 			Disabled: install.Training.OnDemand != nil && !*install.Training.OnDemand, Interval: time.Duration(install.Training.Interval),

@@ -41,9 +41,9 @@ func (r Ref) key() Ref {
 }
 
 // plain returns the reference without group and version, for owners of which only
-// the kind and the name are known.
+// the kind and the name are known. Azure's Prometheus may return the kind in any case.
 func (r Ref) plain() Ref {
-	r.APIVersion = ""
+	r.APIVersion, r.Kind = "", strings.ToLower(r.Kind)
 	return r
 }
 

@@ -22,8 +22,8 @@ const (
 
 // collapsed says that the usage of a component has suddenly fallen far below all that was ever
 // seen at this time of the day, as when the service or something in front of it fails. It is
-// empty if that has not happened, or if it was long ago.
-func collapsed(c *framework.Candidate) string {
+// empty if that has not happened, or if it was long ago. Until is the time at which the floor may fall.
+func collapsed(c *framework.Candidate) (message string, until time.Time) {
 	for _, r := range []schemas.Resource{schemas.CPU, schemas.Custom} {
 		s := c.MeasuredSeries(r)
 		if s == nil || s.LastValid() < 0 {
@@ -37,11 +37,12 @@ func collapsed(c *framework.Candidate) string {
 			}
 		}
 		if since > 0 && since <= most {
+			until = s.Time(last + 1 - since).Add(collapseHold).UTC()
 			return fmt.Sprintf("the %s usage has suddenly fallen below half of the lowest ever seen at this time of the day; the floor stays until %s, because the users may come back at once",
-				s.Name(), s.Time(last+1-since).Add(collapseHold).UTC().Format("15:04 MST"))
+				s.Name(), until.Format("15:04 MST")), until
 		}
 	}
-	return ""
+	return "", until
 }
 
 // lowest returns the lowest usage at the time of the day of a bucket, or of one beside it, on the

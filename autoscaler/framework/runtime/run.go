@@ -173,6 +173,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 			r.Forecasts = nil
 		}
 	}
+	collapse, collapseEnd := collapsed(c)
 	d := replicas.Plan(replicas.Input{
 		Component: c.Component,
 		Run:       run,
@@ -193,7 +194,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		Budget:    c.Budget,
 		Allowed:   cmp.Or(c.Target, &framework.Target{}).MaxReplicas,
 		Event:     framework.ReadEvent(r.state),
-		Collapsed: collapsed(c),
+		Collapsed: collapse, CollapsedUntil: collapseEnd,
 	})
 	d.Profile, d.Plateau, d.Incidents = f.profile.Name, c.Plateau, c.Incidents
 	for _, demand := range d.Demands {

@@ -65,6 +65,14 @@ groups:
           summary: Floors cannot be written ({{ `{{ $labels.reason }}` }})
           description: The message of the decision says which right or object is missing.
           runbook_url: {{ $runbook }}#selfscalingfloorsnotwritten
+      - alert: SelfScalingWebhookFails
+        expr: sum(increase(selfscaling_controller_turns_total{task="admission",result="error"}[10m])) > 4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The API server does not reach the webhook that keeps floors
+          description: Floors are still written, but each deployment resets one for a moment, and the HPA may then delete the pods that it has started.
+          runbook_url: {{ $runbook }}#selfscalingwebhookfails
       - alert: SelfScalingDrift
         expr: max(selfscaling_components_drifting) / sum(max by (mode) (selfscaling_components)) > 0.25
         for: 12h

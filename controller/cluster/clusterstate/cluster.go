@@ -58,6 +58,8 @@ type Cluster struct {
 	names    map[cluster.ServiceKey][]v1alpha1.GivenName
 	policies cluster.Policies
 	found    map[schemas.ComponentID]*cluster.Component
+	// recorded are the components that the autoscalers named when found was made.
+	recorded map[string]bool
 	ensured  error // why a service has no policy
 	// unreadable are the policies that are already in the log, by namespace and name.
 	unreadable map[string]bool
@@ -150,6 +152,10 @@ func (cl *Cluster) Discover(ctx context.Context) ([]controller.Component, error)
 		return nil, err
 	}
 	cl.mu.Lock()
+	cl.recorded = map[string]bool{}
+	for _, a := range scalers.All() {
+		cl.recorded[a.Object.GetAnnotations()[cluster.AnnotationComponent]] = true
+	}
 	cl.all, cl.names = w.all, cluster.GivenNames(w.all, found)
 	cl.policies, cl.ensured, cl.found = policies, ensured, make(map[schemas.ComponentID]*cluster.Component, len(found))
 	for _, c := range found {
@@ -328,18 +334,20 @@ func (w *wishes) blocked(id schemas.ComponentID) error {
 // a policy cannot be read or is not valid, a floor stays until it expires.
 func (cl *Cluster) unwanted(keep func(schemas.ComponentID) bool, read func() wishes) bind.GiveBack {
 	cl.mu.Lock()
-	found := cl.found
+	found, recorded := cl.found, cl.recorded
 	cl.mu.Unlock()
 	return func(id schemas.ComponentID, ours bool) string {
 		c := found[id]
-		if c == nil && !keep(id) {
+		// A workload without labels is found by its autoscaler, which may have been restored since the last look.
+		restored := c == nil && recorded != nil && !recorded[id.String()]
+		if c == nil && !keep(id) && !restored {
 			return floor.Facts{Gone: "the component is gone"}.Reason()
 		}
 		if c == nil { // not discovered yet
 			c, ours = &cluster.Component{ID: id}, false // whether it may keep its autoscaler is unknown
 		}
 		w := read()
-		facts := floor.Facts{Paused: w.paused || w.policies.Paused(id), Distrusted: !keep(id)}
+		facts := floor.Facts{Paused: w.paused || w.policies.Paused(id), Distrusted: !keep(id) && !restored}
 		if policy, err := w.policies.Policy(c); cmp.Or(err, w.err, w.blocked(id)) == nil {
 			facts.Mode, facts.UnwantedHPA = policy.Mode, ours && !policy.CreateHPA
 		}

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -39,7 +40,17 @@ func (e *examination) floors(ctx context.Context) Finding {
 				return Finding{check, Warning, name + " has no certificate: " + cost, "see that the controller runs, and read its log"}
 			}
 		}
-		return Finding{check, OK, name + " keeps them through deployments", ""}
+		switch err := admission.Probe(ctx, &own, e.watched...); {
+		case errors.Is(err, admission.ErrBypassed) && len(webhooks) > 0:
+			return Finding{check, Failure, err.Error(), "see that the controller runs, and that the API server may reach its port admissionPolicy.webhookPort; on a private GKE cluster: --set admissionPolicy.webhookPort=10250"}
+		case errors.Is(err, admission.ErrBypassed):
+			return Finding{check, Failure, name + " has no effect on a dry run", "see that its MutatingAdmissionPolicyBinding exists, or --set admissionPolicy.keepFloors=webhook"}
+		case errors.Is(err, admission.ErrNoAutoscaler):
+			return Finding{check, OK, name + " is installed, and " + err.Error(), ""}
+		case err != nil:
+			return Finding{check, Unknown, name + " is installed, but cannot be tried: " + err.Error(), "ask again as somebody who may patch autoscalers, or run helm test"}
+		}
+		return Finding{check, OK, name + " keeps them through deployments, as a dry run shows", ""}
 	}
 	return Finding{check, Warning, "no admission keeps them: " + cost, "--set admissionPolicy.keepFloors=webhook, or policy where the cluster serves MutatingAdmissionPolicies"}
 }

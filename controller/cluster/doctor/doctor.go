@@ -1,5 +1,5 @@
 // Package doctor checks whether a cluster has what an installation needs. For each problem it
-// has a remedy. It only reads, and continues after a problem, so that one run finds all of
+// has a remedy. It changes nothing, and continues after a problem, so that one run finds all of
 // them.
 package doctor
 
@@ -28,6 +28,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
 	"github.com/self-scaling/self-scaling/controller/cluster/slim"
 	"github.com/self-scaling/self-scaling/controller/cluster/slim/portforward"
@@ -114,16 +115,18 @@ func Examine(ctx context.Context, client *cluster.Client, o Options, found func(
 	case withJobs:
 		checks = append(checks, e.secret, e.podSecurity, e.api)
 	case withArgo:
-		checks = append(checks, e.argo, e.secret, e.podSecurity, e.api, e.schedules)
+		checks = append(checks, e.argo, e.logArchive, e.secret, e.podSecurity, e.api, e.schedules)
 	}
 	if e.way != nothing {
-		checks = append(checks, e.floors)
+		checks = append(checks, e.store, e.floors)
 	}
 	for _, check := range checks {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		found(check(ctx))
+		if f := check(ctx); f.Check != "" { // otherwise, it does not apply
+			found(f)
+		}
 	}
 	return ctx.Err()
 }
@@ -133,7 +136,11 @@ type examination struct {
 	all    slim.API
 	Options
 	way        way
-	prometheus string // the URL that usage is read from, or ""
+	prometheus string   // the URL that usage is read from, or ""
+	watched    []string // the namespaces of the installation; empty means all
+
+	argoController *appsv1.Deployment  // nil unless it runs
+	reachable      *portforward.Target // the API; nil unless ports can be forwarded to it
 }
 
 // way is the way in which self-scaling is installed.
@@ -315,6 +322,7 @@ func (e *examination) argo(ctx context.Context) Finding {
 		if d.Status.ReadyReplicas == 0 {
 			return Finding{check, Failure, fmt.Sprintf("Deployment %s/%s has no Ready pod", d.Namespace, d.Name), "see why: kubectl --namespace=" + d.Namespace + " describe deployment " + d.Name}
 		}
+		e.argoController = d
 		return Finding{check, OK, fmt.Sprintf("its controller runs in namespace %s", d.Namespace), ""}
 	}
 	return Finding{check, Warning, "its resources are there, but no Deployment workflow-controller", "see that a controller of Argo watches namespace " + e.Namespace + alternative}
@@ -384,9 +392,11 @@ func (e *examination) look(ctx context.Context) Finding {
 		ready = append(ready, o.Name)
 	}
 	for i := range deployments.Items {
+		e.readArgs(&deployments.Items[i].Spec.Template.Spec)
 		see("deployment", &deployments.Items[i].ObjectMeta, deployments.Items[i].Status.ReadyReplicas)
 	}
 	for i := range sets.Items {
+		e.readArgs(&sets.Items[i].Spec.Template.Spec)
 		see("statefulset", &sets.Items[i].ObjectMeta, sets.Items[i].Status.ReadyReplicas)
 	}
 	slices.Sort(namespaces)
@@ -414,6 +424,17 @@ func (e *examination) look(ctx context.Context) Finding {
 		return problem
 	}
 	return Finding{check, OK, strings.Join(ready, ", ") + " run in namespace " + e.Namespace, ""}
+}
+
+// readArgs reads the flags that all programs of an installation share.
+func (e *examination) readArgs(pod *corev1.PodSpec) {
+	for _, c := range pod.Containers {
+		for _, arg := range c.Args {
+			if names, ok := strings.CutPrefix(strings.TrimLeft(arg, "-"), "watch-namespaces="); ok {
+				e.watched = strings.Split(names, ",")
+			}
+		}
+	}
 }
 
 // settings reads what the installation was told.
@@ -479,6 +500,7 @@ func (e *examination) api(ctx context.Context) Finding {
 		return Finding{check, Warning, "service " + target.String() + " is there, but you may not forward ports to its pods, as kubectl selfscale does",
 			"ask for the right to create pods/portforward in namespace " + e.Namespace + ", or reach it by an Ingress and --server"}
 	}
+	e.reachable = target
 	for _, account := range target.Accounts() {
 		if token, err := may("serviceaccounts", "token", account); err != nil {
 			return unasked(check, err)
@@ -537,7 +559,7 @@ func (e *examination) components(ctx context.Context) Finding {
 		switch {
 		case c.Target.Hindrance() != "":
 			troubles = append(troubles, fmt.Sprintf("%s: %s", c.ID, c.Target.Hindrance()))
-		case len(c.Requests) == 0:
+		case len(c.Requests) == 0 && !scalesOnMetric(c.Owner.User):
 			troubles = append(troubles, fmt.Sprintf("%s: its pods request neither %s nor %s", c.ID, corev1.ResourceCPU, corev1.ResourceMemory))
 		}
 	}
@@ -551,4 +573,16 @@ func (e *examination) components(ctx context.Context) Finding {
 		more = fmt.Sprintf("; and %d more", len(troubles)-shown)
 	}
 	return Finding{check, Warning, message, "not scaled: " + strings.Join(troubles[:min(shown, len(troubles))], "; ") + more}
+}
+
+// scalesOnMetric reports whether an autoscaler, which may be nil, has a metric that needs no requests.
+func scalesOnMetric(a *cluster.Autoscaler) bool {
+	if a == nil {
+		return false
+	}
+	metrics := slices.Concat(loan.MapsAt[map[string]any](a.Object, "spec", "metrics"), loan.MapsAt[map[string]any](a.Object, "spec", "triggers"))
+	return slices.ContainsFunc(metrics, func(m map[string]any) bool {
+		kind, _ := m["type"].(string)
+		return !slices.Contains([]string{"Resource", "ContainerResource", "cpu", "memory"}, kind)
+	})
 }

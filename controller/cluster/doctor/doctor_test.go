@@ -189,6 +189,10 @@ func TestEveryLackIsNamedWithARemedy(t *testing.T) {
 			[]string{"Argo Workflows warning:", "no Deployment workflow-controller"}},
 		{"Argo's controller is down", kinds(), strings.Replace(whole, "status: {readyReplicas: 1}", "status: {}", 1),
 			[]string{"Argo Workflows failure:", "argo/workflow-controller has no Ready pod", "describe deployment"}},
+		{"Argo archives logs with a Secret of its own namespace", kinds(), whole + "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: workflow-controller-configmap, namespace: argo}\n" +
+			"data: {artifactRepository: '{archiveLogs: true, s3: {accessKeySecret: {name: my-minio-cred, key: accesskey}}}'}\n",
+			[]string{"Argo's log archive failure:", "needs the Secret my-minio-cred", "copy that Secret from namespace argo"}},
+		{"a webhook that no request reaches", kinds(), whole + fmt.Sprintf(hpa, "Resource"), []string{"Floors failure:", "a dry run with HorizontalPodAutoscaler/web in shop has passed it unchanged", "webhookPort"}},
 		{"no Secret", kinds(), without("kind: Secret\n"), []string{"store credentials failure:", "no Secret release/self-scaling-s3", "create secret generic"}},
 		{"a Secret without an entry", kinds(), strings.Replace(whole, "AWS_SECRET_ACCESS_KEY: eA==", "other: eA==", 1),
 			[]string{"store credentials failure:", "lacks AWS_SECRET_ACCESS_KEY"}},
@@ -269,5 +273,22 @@ func TestWhatMayNotBeReadIsNotGuessed(t *testing.T) {
 	})
 	if len(rest) != 1 || !strings.HasPrefix(rest[0], "store credentials unknown:") || !strings.Contains(rest[0], "who may read") {
 		t.Errorf("findings %q, want one that says that it is unknown", rest)
+	}
+}
+
+// hpa is the autoscaler of shop/web, with the type of its metric.
+const hpa = `---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: web, namespace: shop}
+spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9, metrics: [{type: %s}]}
+`
+
+func TestAWorkloadThatScalesOnAMetricNeedsNoRequests(t *testing.T) {
+	for kind, lacks := range map[string]bool{"Resource": true, "Pods": false} {
+		_, rest := examine(t, kinds(), strings.NewReplacer("requests: {cpu: 100m}", "requests: {}", "replicas: 0", "replicas: 1").Replace(whole)+fmt.Sprintf(hpa, kind), nil)
+		if got := slices.ContainsFunc(rest, func(f string) bool { return strings.Contains(f, "request neither") }); got != lacks {
+			t.Errorf("with a metric of the type %s, the findings are %q", kind, rest)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -64,7 +65,7 @@ func (r *reader) learn(ctx context.Context, answers []model.Matrix, from, to tim
 	for _, answer := range found[r.shares:] {
 		for _, x := range answer {
 			pod, id := keyOf(x.Metric, "pod"), r.ownerOf(x.Metric)
-			if id == none && x.Metric["owner_kind"] == "ReplicaSet" {
+			if id == none && strings.EqualFold(string(x.Metric["owner_kind"]), "ReplicaSet") {
 				known := false
 				if id, known = sets[keyOf(x.Metric, "owner_name")]; !known {
 					id = r.byName(key{pod.namespace, string(x.Metric["owner_name"]) + "-xxxxx"})

@@ -450,6 +450,11 @@ status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
 
 // The pods of a Deployment have the names of its ReplicaSets, which come and go.
 func TestThePodsOfAWorkloadAreFoundByTheirOwners(t *testing.T) {
+	t.Run("as they were written", func(t *testing.T) { findByOwners(t, strings.Clone) })
+	t.Run("in lower case, as from Azure", func(t *testing.T) { findByOwners(t, strings.ToLower) })
+}
+
+func findByOwners(t *testing.T, returned func(labels string) string) {
 	s := answer(t, func(query string, start, end time.Time) (int, string) {
 		var all []string
 		series := func(v int, labels string, args ...any) {
@@ -459,7 +464,7 @@ func TestThePodsOfAWorkloadAreFoundByTheirOwners(t *testing.T) {
 					values = append(values, fmt.Sprintf(`[%d,"%d"]`, at.Unix(), v))
 				}
 			}
-			all = append(all, fmt.Sprintf(`{"metric":{"namespace":"ns",%s},"values":[%s]}`, fmt.Sprintf(labels, args...), strings.Join(values, ",")))
+			all = append(all, fmt.Sprintf(`{"metric":{"namespace":"ns",%s},"values":[%s]}`, returned(fmt.Sprintf(labels, args...)), strings.Join(values, ",")))
 		}
 		// The API server knows the first ReplicaSet, and Prometheus the second.
 		for i, p := range [][3]string{{"a", "ReplicaSet", "shop-web-1"}, {"b", "ReplicaSet", "old"}, {"shop-web-6b-x2x4z", "DaemonSet", "shop-web-6b"}} {

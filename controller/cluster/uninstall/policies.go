@@ -37,7 +37,7 @@ func Forget(ctx context.Context, client *cluster.Client, namespaces ...string) e
 		}
 		meta.SetStatusCondition(&status.Conditions, metav1.Condition{
 			Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, ObservedGeneration: p.Generation, Reason: reasonReleased,
-			Message: "self-scaling was uninstalled: it has released every floor, and your own minReplicas applies",
+			Message: "self-scaling was uninstalled, or selfscale release was run: every floor is released, and your own minReplicas applies",
 		})
 		_, err := client.UpdateStatus(ctx, p, status)
 		errs = append(errs, err)

@@ -29,6 +29,14 @@ spec:
       {{- include "self-scaling.hookProgram" $ | nindent 6 }}
       args:
         - check
+        {{- if and (has $program (list "inference" "standalone")) (ne (include "self-scaling.keepFloors" $) "none") }}
+        - -admission
+        {{- include "self-scaling.scopeArgs" $ | nindent 8 }}
+        {{- end }}
+        {{- /* The network policies keep the pod of a test from the API. */}}
+        {{- if and (eq $program "standalone") (not $.Values.networkPolicy.enabled) }}
+        - -health=http://{{ include "self-scaling.fullname" $ }}-standalone.{{ $.Release.Namespace }}.svc/v1/health
+        {{- end }}
         {{- $rules := list }}
         {{- range $watched }}{{ $rules = concat $rules (include (printf "self-scaling.rules.%s" .) $ | fromYamlArray) }}{{ end }}
         {{- if $rules }}

@@ -8,6 +8,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
+	"github.com/self-scaling/self-scaling/controller/cluster/uninstall"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -77,6 +78,11 @@ func Release(ctx context.Context, o cli.ReleaseOptions, c cli.Console) error {
 			return fmt.Errorf("%d of %d autoscalers were given back: %w", n, len(borrowed), err)
 		}
 		summary = fmt.Sprintf("autoscalers given back: %d", n)
+		if o.Installation == "" { // a policy does not tell which installation it belongs to
+			if err := uninstall.Forget(ctx, client, o.Namespaces...); err != nil {
+				fmt.Fprintln(c.Log, "Warning: some policies still show the released floors:", err)
+			}
+		}
 	}
 	if done, err := cli.WriteAnswer(c.Out, o.Output, cli.List[bind.Borrowed]{Items: borrowed}); done {
 		return err

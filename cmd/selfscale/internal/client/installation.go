@@ -59,6 +59,9 @@ func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
 	if err != nil {
 		return err
 	}
+	if status, err := api.Status(ctx); err == nil && !status.Store.OK && status.Store.Since != nil {
+		fmt.Fprintf(c.Log, "Warning: the store has not answered since %s, so floors and reasons may be outdated: %s\n", stamp(*status.Store.Since), status.Store.Message)
+	}
 	if done, err := cli.WriteAnswer(c.Out, o.Output, all); done {
 		return err
 	}

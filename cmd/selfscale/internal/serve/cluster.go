@@ -73,6 +73,7 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		calendars: calendars,
 		backfill:  o.Backfill,
 		notify:    events.Notify,
+		admission: admission.Check(client, o.Webhook, scope.Namespaces...),
 	}
 	if o.Auth == cli.AuthKubernetes {
 		w.access = access.NewCache(accesskubernetes.New(client.Dynamic, client.TokenKeys, o.Audience), clock.RealClock{})

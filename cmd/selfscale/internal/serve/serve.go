@@ -71,6 +71,7 @@ type world struct {
 	retention artifact.SweepOptions
 	sweeps    *controller.Retention // nil if nothing is deleted unasked
 	notify    func(controller.Notice)
+	admission func(context.Context) error // nil without a webhook
 	// run runs the environment until ctx ends. It is optional.
 	run func(ctx context.Context) error
 }
@@ -186,8 +187,8 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 		Cluster: w.cluster, Changed: w.changed, Usage: w.usage, Loads: w.loads, Measured: w.measured, Runs: s.pipelines.Submitter(), Pipelines: workflows.All(),
 		Store:     func(context.Context) (*artifact.Store, error) { return store, nil },
 		Plans:     plans,
-		Retention: w.sweeps,
-		Backfill:  w.backfill, Notify: w.notify, Metrics: counts, Version: version, Clock: w.clock, Logger: log,
+		Retention: w.sweeps, Admission: w.admission,
+		Backfill: w.backfill, Notify: w.notify, Metrics: counts, Version: version, Clock: w.clock, Logger: log,
 	})
 	if err != nil {
 		return s, err
