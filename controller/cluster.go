@@ -77,6 +77,8 @@ type Component struct {
 	// Unscaled explains why the component has no autoscaler for a floor, although its mode is
 	// Auto. It is otherwise empty.
 	Unscaled string
+	// Withheld says why the mode is Shadow although Auto is asked for, and what to set. It is otherwise empty.
+	Withheld string
 	// Paused says that the mode is Off because of a pause.
 	Paused bool
 	// Contest names the fields of the autoscaler that are given up, because somebody resets them again

@@ -23,6 +23,7 @@ type Component struct {
 	PolicyVersion string `json:"policyVersion,omitempty" doc:"ETag of the component's policy, for If-Match in a change; absent if the policy cannot be changed here"`
 	PolicyError   string `json:"policyError,omitempty" doc:"The error in the settings. Because of it, the default policy holds, in mode Shadow"`
 	Paused        bool   `json:"paused,omitempty" doc:"Whether its service or the installation is paused. Its mode then counts as Off"`
+	Withheld      string `json:"withheld,omitempty" doc:"Why its mode is Shadow although Auto is set, and what to change; absent unless the installation is read-only"`
 	Profile       string `json:"profile,omitempty" doc:"The set of plugins that decides for the component; absent if it is the installation's"`
 
 	Target          *Target            `json:"target,omitempty" doc:"The workload of the component; absent if it is unknown"`

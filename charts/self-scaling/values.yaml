@@ -80,6 +80,9 @@ discovery:
 # -- Namespaces whose workloads are managed. Empty means all namespaces but those whose names begin with
 # kube-. Then the chart makes ClusterRoles instead of Roles.
 watchNamespaces: []
+# -- Installs for a trial in which nothing can change. No account may write to an autoscaler or a
+# workload, no admission is installed, and mode Auto works like Shadow.
+readOnly: false
 
 # The source of usage. Without Prometheus, the controller or the standalone pod reads the
 # metrics API once a minute. The metrics API has no history.

@@ -50,6 +50,8 @@ type Client struct {
 	Installation string
 	// PolicySuffix ends the name of each policy that the client creates. It is optional.
 	PolicySuffix string
+	// ReadOnly keeps the client from writing to autoscalers. Its components then have mode Shadow in place of Auto.
+	ReadOnly bool
 
 	config *rest.Config
 	web    *http.Client
@@ -143,7 +145,7 @@ func (c *Client) WithLimit(qps float32) (*Client, error) {
 	config.RateLimiter = flowcontrol.NewTokenBucketRateLimiter(qps, int(qps))
 	out, err := newClient(config, c.web)
 	if err == nil {
-		out.Installation, out.PolicySuffix = c.Installation, c.PolicySuffix
+		out.Installation, out.PolicySuffix, out.ReadOnly = c.Installation, c.PolicySuffix, c.ReadOnly
 	}
 	return out, err
 }

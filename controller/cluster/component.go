@@ -45,6 +45,8 @@ type Component struct {
 	NotForecast []string
 	// Queue names the one of them that measures a queue, if any does.
 	Queue string
+	// ReadOnly is that of the client that has found it.
+	ReadOnly bool
 	// Instance is the workload's label app.kubernetes.io/instance.
 	Instance string
 }
@@ -112,6 +114,7 @@ func (c *Client) ComponentsUnder(ctx context.Context, scope Scope, scalers *Auto
 	out := make([]*Component, 0, len(all))
 	for _, f := range all {
 		component := w.component(ctx, f)
+		component.ReadOnly = c.ReadOnly
 		component.Owner = scalers.Owner(component.Ref(), component.Requests)
 		component.NotForecast, component.Queue = f.triggers.left(), f.triggers.queue()
 		if user := component.Owner.User; user != nil {

@@ -160,6 +160,7 @@ func (p Policies) Policy(c *Component) (schemas.Policy, error) {
 	if err == nil && IsPaused(policy) {
 		out.Mode = schemas.Off
 	}
+	c.limitMode(&out)
 	if user := c.Owner.User; err == nil && user != nil {
 		b := user.Bounds()
 		floor.Confine(&out, b.Min, b.Max)

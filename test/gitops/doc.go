@@ -5,11 +5,10 @@
 //	make test-gitops
 //
 // The tests start etcd, kube-apiserver and kube-controller-manager of the PATH on the loopback interface,
-// and use its kubectl, helm and helm4. To try another version of Kubernetes, put its programs first. Two
-// tests run only if they are asked for:
+// and use its kubectl, helm and helm4. To try another version of Kubernetes, put its programs first. Some
+// tests run only if they are asked for: those of make test-pause, test-writes and test-standalone, and
 //
 //	go test -tags gitops -run ArgoCD . -args -argocd PROGRAM -argocd-crds FOLDER
-//	go test -tags gitops -run Pause . -args -selfscale PROGRAM
 //
 // Argo CD needs git, redis-server and its own git-verify-wrapper.sh in the PATH. Its controller serves
 // metrics on all interfaces, so give that test a network namespace of its own.

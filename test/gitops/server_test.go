@@ -65,6 +65,7 @@ func TestMain(m *testing.M) {
 	defer daemon("kube-apiserver", "--etcd-servers="+etcd, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--secure-port="+port, "--cert-dir="+folder,
 		"--token-auth-file="+file("tokens", token+",test,test,system:masters\n"), "--authorization-mode=RBAC", "--disable-admission-plugins=ServiceAccount",
 		"--service-account-issuer=test", "--service-account-key-file="+key, "--service-account-signing-key-file="+key,
+		"--audit-log-path="+folder+"/audit.log", "--audit-log-maxsize=0", "--audit-policy-file="+file("audit.yaml", auditPolicy),
 		"--feature-gates=MutatingAdmissionPolicy=true", "--runtime-config=admissionregistration.k8s.io/v1beta1=true")()
 	must(0, os.Setenv("KUBECACHEDIR", folder))
 	must(0, os.Setenv("KUBECONFIG", file("kubeconfig", fmt.Sprintf(`apiVersion: v1

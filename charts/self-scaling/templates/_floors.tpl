@@ -14,7 +14,8 @@
      own configuration, so it is chosen only where a ValidatingAdmissionPolicy limits that. */}}
 {{- define "self-scaling.keepFloors" -}}
 {{- $way := get .Values.admissionPolicy "keepFloors" | default "auto" -}}
-{{- if and (eq $way "webhook") (not (include "self-scaling.keeper" .)) -}}
+{{- if .Values.readOnly -}}none
+{{- else if and (eq $way "webhook") (not (include "self-scaling.keeper" .)) -}}
 {{- fail "admissionPolicy.keepFloors=webhook needs the controller, but controller.enabled is false" -}}
 {{- else if ne $way "auto" -}}{{ $way }}
 {{- else if not .Values.admissionPolicy.enabled -}}none

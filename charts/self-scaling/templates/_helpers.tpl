@@ -68,6 +68,9 @@ app.kubernetes.io/part-of=self-scaling,app.kubernetes.io/instance={{ include "se
 {{- if .Values.watchNamespaces }}
 - -watch-namespaces={{ join "," .Values.watchNamespaces }}
 {{- end }}
+{{- if .Values.readOnly }}
+- -read-only
+{{- end }}
 {{- end -}}
 
 {{/* Flags of what is special about a day: the same for who learns and who forecasts. Each
@@ -396,6 +399,7 @@ command: {{ ternary "[/bin/selfscale, hook]" "[/bin/controller]" $standalone }}
 
 {{/* Rules that values.schema.json cannot hold. */}}
 {{- define "self-scaling.validate" -}}
+{{- include "self-scaling.validateReadOnly" . -}}
 {{- if gt (len (include "self-scaling.fullname" .)) 36 -}}
 {{- fail (printf "fullnameOverride must have at most 36 characters, but is %q" .Values.fullnameOverride) -}}
 {{- end -}}

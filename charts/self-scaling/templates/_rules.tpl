@@ -96,20 +96,25 @@
 - apiGroups: [""]
   resources: [resourcequotas]
   verbs: [list]
+{{- if not .Values.readOnly }}
 # HPAs of ours.
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [create, update]
 {{- end }}
+{{- end }}
 
 {{- define "self-scaling.rules.create" }}
+{{- if not .Values.readOnly }}
 # An HPA of ours that a run could not create.
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [create]
 {{- end }}
+{{- end }}
 
 {{- define "self-scaling.rules.release" }}
+{{- if not .Values.readOnly }}
 # The floors, and taking them away. Nothing is written to a workload.
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
@@ -117,6 +122,7 @@
 - apiGroups: [keda.sh]
   resources: [scaledobjects]
   verbs: [patch]
+{{- end }}
 {{- end }}
 
 {{- define "self-scaling.rules.tell" }}

@@ -2,7 +2,7 @@
 Workflow or a Job of its own making, the API or the controller could use every account and every Secret
 of the namespace of the release. And where all namespaces are watched, those of Kubernetes itself are
 among them. */}}
-{{- if and .Values.admissionPolicy.enabled (semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version) }}
+{{- if and .Values.admissionPolicy.enabled (not .Values.readOnly) (semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version) }}
 {{- $starters := list }}
 {{- $writers := list "standalone" }}
 {{- if eq .Values.mode "cluster" }}

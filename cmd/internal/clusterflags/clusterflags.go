@@ -17,6 +17,8 @@ type Flags struct {
 	Cluster bool
 	// Namespace is the installation's own.
 	Namespace string
+	// ReadOnly forbids all writes to autoscalers.
+	ReadOnly bool
 
 	watch, labels, suffix string
 }
@@ -24,6 +26,7 @@ type Flags struct {
 // Register adds the flags to a set.
 func (f *Flags) Register(set *flag.FlagSet) {
 	set.BoolVar(&f.Cluster, "cluster", false, "work on the cluster that $KUBECONFIG names or, without, on the one that this pod runs in")
+	set.BoolVar(&f.ReadOnly, "read-only", false, "write to no autoscaler; mode Auto works like Shadow")
 	set.StringVar(&f.Namespace, "namespace", "", "`namespace` of this installation")
 	set.StringVar(&f.watch, "watch-namespaces", "", "`namespaces` whose components are seen, with commas between them (default: all)")
 	set.StringVar(&f.suffix, "policy-suffix", "", "`text` at the end of the name of each ScalingPolicy that is created for a new service, such as -found")
@@ -73,5 +76,5 @@ func (f *Flags) Connect() (*cluster.Client, error) {
 
 // Introduce tells a client which installation it works for.
 func (f *Flags) Introduce(client *cluster.Client) {
-	client.Installation, client.PolicySuffix = f.Namespace, f.suffix
+	client.Installation, client.PolicySuffix, client.ReadOnly = f.Namespace, f.suffix, f.ReadOnly
 }

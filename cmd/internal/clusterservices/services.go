@@ -145,7 +145,7 @@ func (s *Services) Components(ctx context.Context) ([]wire.Component, error) {
 			policy = c.BasePolicy()
 		}
 		shown := component(c, policy, policies[key], err)
-		shown.Paused = policies.Paused(c.ID)
+		shown.Paused, shown.Withheld = policies.Paused(c.ID), policies.Withheld(c)
 		if shown.AutoscalerMin != nil {
 			shown.AutoscalerAt = read
 		}

@@ -195,6 +195,9 @@ func (s *sender) write(ctx context.Context, client *cluster.Client, a *cluster.A
 			done.Foreign = q.Foreign
 			return done, nil
 		}
+		if client.ReadOnly {
+			return done, schemas.Errorf(schemas.CodeInvalidConfig, "%s has a floor that a read-only installation cannot change: release it with selfscale release --all", name)
+		}
 		if sent == mostRequests {
 			return done, schemas.Errorf(schemas.CodeConflict, "write %s: somebody else has changed it after each of %d requests", name, sent)
 		}

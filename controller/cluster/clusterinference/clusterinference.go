@@ -168,6 +168,9 @@ var unauthorized = regexp.MustCompile(`cannot \w+ resource`)
 
 // giveBack releases the floors that have expired, or for which why has a reason.
 func (o Options) giveBack(ctx context.Context, env jobs.Env, events *bind.Events, why bind.GiveBack) error {
+	if o.Client.ReadOnly { // the controller tells of floors that are left over
+		return nil
+	}
 	back, err := bind.Sweep(ctx, o.Client, env.Now, why, o.Scope.Namespaces...)
 	for _, b := range back {
 		env.Log.InfoContext(ctx, "a floor was given back", "component", b.Component.String(), "autoscaler", b.Autoscaler, "reason", b.Why)

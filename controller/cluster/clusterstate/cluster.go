@@ -206,6 +206,7 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 		out.Least, out.Most = a.Bounds().Min, a.Bounds().Max
 	}
 	own := policies[serviceOf(c.ID)]
+	out.Withheld = policies.Withheld(c)
 	switch policy, err := policies.Policy(c); {
 	case policies.Paused(c.ID):
 		out.Mode, out.Paused = schemas.Off, true

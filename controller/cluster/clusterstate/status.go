@@ -21,6 +21,7 @@ const (
 	reasonNoComponents = "NoComponents" // the service has no component in the cluster
 	reasonInvalid      = "InvalidPolicy"
 	reasonUnapplied    = "FloorNotApplied" // an autoscaler is below its floor
+	reasonReadOnly     = "ReadOnly"        // mode Auto is set in a read-only installation
 	reasonNoConflict   = "NoConflict"
 	reasonPaused       = "Paused"
 	reasonOverridden   = "Overridden" // another policy of the service counts
@@ -88,6 +89,9 @@ func note(p *v1alpha1.ScalingPolicy, states []controller.State) string {
 	}
 	var auto []string
 	for i := range states {
+		if states[i].Withheld != "" {
+			return "read-only"
+		}
 		if states[i].Mode == schemas.Auto {
 			auto = append(auto, states[i].ID.Component)
 		}
@@ -156,6 +160,8 @@ func ready(states []controller.State) metav1.Condition {
 			reason = reasonInvalid
 		case s.Mode == schemas.Auto && !s.Good():
 			reason = string(s.Reason)
+		case s.Withheld != "":
+			reason, message = reasonReadOnly, s.Withheld
 		case s.Unapplied != "":
 			reason, message = reasonUnapplied, s.Unapplied
 		}

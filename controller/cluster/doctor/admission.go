@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/admission"
+	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 )
 
 // floors checks whether floors are written, and whether admission keeps them through a deployment.
@@ -20,6 +22,9 @@ func (e *examination) floors(ctx context.Context) Finding {
 	const cost = "each deployment resets minReplicas for a moment, and the HPA may delete the pods that a floor has started (from Kubernetes 1.37 on, it always does)"
 	own := *e.client
 	own.Installation = e.Namespace
+	if e.readOnly {
+		return e.leftOver(ctx, check, &own)
+	}
 	if paused, _ := own.AllPaused(ctx); paused { // who may not read that still gets the rest
 		return Finding{check, Warning, "all services are paused", "selfscale resume --all"}
 	}
@@ -53,4 +58,17 @@ func (e *examination) floors(ctx context.Context) Finding {
 		return Finding{check, OK, name + " keeps them through deployments, as a dry run shows", ""}
 	}
 	return Finding{check, Warning, "no admission keeps them: " + cost, "--set admissionPolicy.keepFloors=webhook, or policy where the cluster serves MutatingAdmissionPolicies"}
+}
+
+// leftOver checks that a read-only installation has no floors from before, which it could never release.
+func (e *examination) leftOver(ctx context.Context, check string, own *cluster.Client) Finding {
+	floors, err := bind.ListBorrowed(ctx, own, e.watched...)
+	switch {
+	case err != nil:
+		return unasked(check, err)
+	case len(floors) > 0:
+		return Finding{check, Failure, fmt.Sprintf("the installation is read-only, and cannot release the %d autoscalers that it has changed before, such as %s in %s", len(floors), floors[0].Autoscaler, floors[0].Namespace),
+			"selfscale release --all --installation " + e.Namespace}
+	}
+	return Finding{check, OK, "none are written, because the installation is read-only", "to write them: --set readOnly=false"}
 }

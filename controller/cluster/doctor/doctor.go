@@ -138,6 +138,7 @@ type examination struct {
 	way        way
 	prometheus string   // the URL that usage is read from, or ""
 	watched    []string // the namespaces of the installation; empty means all
+	readOnly   bool
 
 	argoController *appsv1.Deployment  // nil unless it runs
 	reachable      *portforward.Target // the API; nil unless ports can be forwarded to it
@@ -430,6 +431,7 @@ func (e *examination) look(ctx context.Context) Finding {
 func (e *examination) readArgs(pod *corev1.PodSpec) {
 	for _, c := range pod.Containers {
 		for _, arg := range c.Args {
+			e.readOnly = e.readOnly || strings.TrimLeft(arg, "-") == "read-only"
 			if names, ok := strings.CutPrefix(strings.TrimLeft(arg, "-"), "watch-namespaces="); ok {
 				e.watched = strings.Split(names, ",")
 			}

@@ -42,6 +42,7 @@ export function Component({id}) {
     <${Loaded} query=${query} what="The component" rows=${3}>${() => html`
       ${c.hindrance && html`<p class="note warn">${c.hindrance}</p>`}
       ${c.policyError && html`<p class="note bad">The settings cannot be used: ${c.policyError}</p>`}
+      ${c.withheld && html`<p class="note">Here, ${c.withheld}.</p>`}
       ${(c.notForecast ?? []).map(why => html`<p class="note" key=${why}>${why}.</p>`)}
       ${words.shortage(c, zone) && html`<p class="note warn">${words.shortage(c, zone)}</p>`}
       ${words.overBudget(c) && html`<p class="note warn">${words.overBudget(c)} <button type="button" class="bare" onClick=${() => choose({edit: 'yes'})}>Change the budget</button></p>`}

@@ -38,6 +38,8 @@ type ServeOptions struct {
 	// Webhook names the MutatingWebhookConfiguration to serve. PolicySuffix ends the names of new policies.
 	Webhook, PolicySuffix string
 	WebhookPort           int
+	// ReadOnly forbids all writes to autoscalers.
+	ReadOnly bool
 	// Auth is AuthNone or AuthKubernetes.
 	Auth string
 	// Audience is the audience of tokens, or "" for the API server or self-scaling.
@@ -117,6 +119,7 @@ OpenTelemetry.`,
 	flags.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", nil, "namespaces of the components (default: all)")
 	flags.StringVar(&o.Labels, "labels", "", "`presets` of labels that name a component: aeros, assist-iot, aeros-orchestrator, recommended, or pairs service-key=component-key (default: all presets)")
 	flags.StringVar(&o.PolicySuffix, "policy-suffix", "", "`text` at the end of the name of each ScalingPolicy that is created for a new service, such as -found")
+	flags.BoolVar(&o.ReadOnly, "read-only", false, "write to no autoscaler; mode Auto works like Shadow")
 	flags.StringVar(&o.Webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served (default: none)")
 	flags.IntVar(&o.WebhookPort, "webhook-port", admission.DefaultPort, "`port` of that webhook")
 	registerPrometheus(flags, &o.Prometheus, "the metrics API")
@@ -141,6 +144,8 @@ func (o *ServeOptions) check(cmd *cobra.Command) error {
 		return usagef(cmd, "--backfill must be positive and goes with --prometheus, but is %s", o.Backfill)
 	case o.Demo && len(o.Calendars)+len(o.Zones) > 0:
 		return usagef(cmd, "--calendar and --timezone must not be given with --demo, whose workloads live by the clock of UTC")
+	case o.ReadOnly && (o.Demo || o.Webhook != ""):
+		return usagef(cmd, "--read-only goes with neither --demo, which changes no cluster anyway, nor --webhook, which changes autoscalers")
 	case o.LogFormat != TextOutput && o.LogFormat != JSONOutput:
 		return usagef(cmd, "--log-format must be text or json, but is %q", o.LogFormat)
 	}

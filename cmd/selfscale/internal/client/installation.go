@@ -59,6 +59,7 @@ func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
 	if err != nil {
 		return err
 	}
+	warnWithheld(c.Log, all.Items...)
 	if status, err := api.Status(ctx); err == nil && !status.Store.OK && status.Store.Since != nil {
 		fmt.Fprintf(c.Log, "Warning: the store has not answered since %s, so floors and reasons may be outdated: %s\n", stamp(*status.Store.Since), status.Store.Message)
 	}
@@ -117,6 +118,9 @@ func Manage(ctx context.Context, o cli.ManageOptions, c cli.Console) error {
 		return err
 	}
 	defer api.Close()
+	if mode := o.Settings.Mode; mode != nil && *mode == schemas.Auto {
+		defer api.warnIfReadOnly(ctx, c.Log, o.Namespace)
+	}
 	patch, err := patchOf(&o)
 	if err != nil {
 		return err
@@ -532,6 +536,7 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 		a := schemas.Announced{MinReplicas: n.MinReplicas, Times: n.Times}
 		say("", "At least %s from %s to %s: %s.", a.Amount(), stamp(n.Start), stamp(n.End), n.Name)
 	}
+	warnWithheld(c.Log, *x)
 	for _, why := range x.NotForecast {
 		say("", "%s.", why)
 	}

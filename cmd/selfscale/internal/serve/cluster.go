@@ -58,7 +58,7 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		return nil, err
 	}
 	namespace = cmp.Or(o.Namespace, namespace)
-	client.Installation, client.PolicySuffix = namespace, o.PolicySuffix
+	client.Installation, client.PolicySuffix, client.ReadOnly = namespace, o.PolicySuffix, o.ReadOnly
 	watched := clusterstate.New(client, clusterstate.Options{Scope: scope, Log: log})
 	events, err := clusterstate.NewEvents(watched, namespace, os.Getenv("POD_NAME"))
 	if err != nil {
