@@ -65,16 +65,17 @@ var ours = map[string][]string{
 	"autoscaler/framework/runtime": {"schemas", "autoscaler/framework", "autoscaler/internal/incident", "autoscaler/replicas"},
 	"autoscaler/plugins":           {"schemas", "autoscaler/framework/...", "autoscaler/replicas", "autoscaler/plugins/...", "forecast/..."},
 	"autoscaler/replicas":          {"schemas"}, // arithmetic only
-	"autoscaler/sim":               {"schemas", "autoscaler/framework", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa"},
+	"autoscaler/sim":               {"schemas", "internal/startup", "autoscaler/framework", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa"},
 	"autoscaler/replay":            {"schemas", "internal/floor", "autoscaler/replicas", "autoscaler/hpa"},
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/calendar", "forecast/pretrained"},
-	"autoscaler/balance":           {"schemas", "internal/floor", "schemas/columnar", "autoscaler/framework", "autoscaler/internal/budget", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "store/..."},
+	"autoscaler/balance":           {"schemas", "internal/startup", "internal/floor", "schemas/columnar", "autoscaler/framework", "autoscaler/internal/budget", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "store/..."},
 	"autoscaler/internal":          {"schemas", "forecast/nowcast"},
 	"autoscaler/live":              {"schemas", "autoscaler/internal/timetable", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
-	"autoscaler/tuning":            {"schemas", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
+	"autoscaler/tuning":            {"schemas", "internal/startup", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
-	"internal/floor": {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
+	"internal/startup": {"schemas"},
+	"internal/floor":   {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
 
 	// Steps never import each other: they meet in the store.
 	"jobs":           {"schemas", "workflows", "store/artifact"},
@@ -90,7 +91,7 @@ var ours = map[string][]string{
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// What was forecast against what came, read from the store.
 	"controller/accuracy": {"jobs/review", "schemas", "schemas/columnar", "store/..."},
-	"controller/cluster":  {"schemas", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/..."},
+	"controller/cluster":  {"schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/..."},
 	// The import paths of the first release, which forward.
 	"controller/framework": {"autoscaler/framework/..."},
 	"controller/plugins":   {"schemas", "autoscaler/framework/...", "autoscaler/plugins/..."},

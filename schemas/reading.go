@@ -29,6 +29,13 @@ type CPUReading struct {
 	// Settled and SettledUsage are the same of those that have been Ready for [SettledAfter].
 	Settled      int32
 	SettledUsage float64
+	// Young has the other pods, by the whole minutes for which they have been Ready.
+	Young [SettledAfter / time.Minute]struct {
+		Pods  int32
+		Usage float64
+	}
+	// Oldest is the longest time for which a pod has been Ready.
+	Oldest time.Duration
 	// Limit is the CPU limit of one pod in cores, 0 if it has none.
 	Limit float64
 	// Throttled is the share of the periods in which the warm pods were throttled, 0 if the source
@@ -40,6 +47,7 @@ type CPUReading struct {
 func (r *CPUReading) Add(usage float64, readyFor time.Duration) {
 	r.Ready++
 	r.Usage += usage
+	r.Oldest = max(r.Oldest, readyFor)
 	if readyFor >= WarmAfter {
 		r.Warm++
 		r.WarmUsage += usage
@@ -47,7 +55,11 @@ func (r *CPUReading) Add(usage float64, readyFor time.Duration) {
 	if readyFor >= SettledAfter {
 		r.Settled++
 		r.SettledUsage += usage
+		return
 	}
+	young := &r.Young[max(0, readyFor/time.Minute)]
+	young.Pods++
+	young.Usage += usage
 }
 
 // Demand returns the cores that the work asks for. Pods that are not warm count with no more than

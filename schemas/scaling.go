@@ -47,6 +47,16 @@ type Setup struct {
 	StartUp Duration `json:"startUp,omitempty"`
 	// StartCPU is the most cores that a pod has used while it was not Ready, 0 if no such pod was measured.
 	StartCPU float64 `json:"startCPU,omitempty"`
+	// WarmUp is nil if no young pod was measured beside a settled one.
+	WarmUp *WarmUp `json:"warmUp,omitempty"`
+	// Rollouts has the minutes in which the first pod of a rollout became Ready. A bucket has at most the newest one.
+	Rollouts []time.Time `json:"rollouts,omitempty"`
+}
+
+// WarmUp is the CPU in cores that a pod uses besides its work, for some time after it has become Ready.
+type WarmUp struct {
+	CPU float64  `json:"cpu,omitempty"`
+	For Duration `json:"for,omitempty"`
 }
 
 // maxSetup is the length of the longest setup, in JSON.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -121,11 +122,10 @@ func (p *Past) end(from int) int {
 	return to
 }
 
-// lasting returns a setup without the time and the CPU that pods need to start, which are measured again
-// and again.
+// lasting returns a setup without how pods start, which is measured again and again.
 func lasting(s *schemas.Setup) string {
 	without := *s
-	without.StartUp, without.StartCPU = 0, 0
+	without.StartUp, without.StartCPU, without.WarmUp, without.Rollouts = 0, 0, nil, nil
 	return without.String()
 }
 
@@ -144,15 +144,13 @@ func (p *Past) describe() (all []stretch, need []float64) {
 		policy = *p.Policy
 	}
 	usage := replay.Usage{Start: p.Start, CPU: p.CPU, Memory: p.Memory, Load: p.Load, Pods: replay.Counts(p.Pods), Ready: replay.Counts(p.Ready), IdleCPU: p.idleCPU, PodMemory: p.podMemory}
-	startCPU := p.StartCPU()
+	var usual schemas.Setup
+	startup.SetUsual(&usual, p.Setups)
 	for from := 0; from < len(p.Pods); {
 		s := stretch{from: from, to: p.end(from)}
 		if p.Setups[from] != nil {
 			setup := *p.Setups[from]
-			setup.StartCPU = startCPU
-			for _, later := range p.Setups[from:s.to] {
-				setup.StartUp = cmp.Or(setup.StartUp, later.StartUp)
-			}
+			setup.StartUp, setup.StartCPU, setup.WarmUp, setup.Rollouts = usual.StartUp, usual.StartCPU, usual.WarmUp, usual.Rollouts
 			s.workload, _ = replay.Describe(&setup, policy, usage) // the nightly choice tells the reason
 		}
 		all, from = append(all, s), s.to

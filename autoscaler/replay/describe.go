@@ -83,6 +83,13 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 		MinReplicas: s.MinReplicas, MaxReplicas: s.MaxReplicas, StartUp: cmp.Or(time.Duration(s.StartUp), p.LeadTime),
 		CPULimit: s.CPULimit, StartCPU: s.StartCPU, Serving: Trace{u.Start, u.Ready},
 	}
+	w.WarmUp = *cmp.Or(s.WarmUp, &schemas.WarmUp{})
+	for _, firstReady := range s.Rollouts {
+		w.Rollouts = append(w.Rollouts, firstReady.Add(-w.StartUp.Truncate(time.Minute)))
+	}
+	if waits := nodeWaits(&u, w.StartUp, w.Rollouts); waits != nil {
+		w.NodeWaits = Trace{u.Start, waits}
+	}
 	if u.Ready == nil {
 		w.Serving.Values = u.Pods
 	}

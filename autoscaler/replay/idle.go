@@ -1,8 +1,12 @@
 package replay
 
 import (
+	"cmp"
 	"math"
 	"slices"
+	"time"
+
+	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // fewestDrops is the number of scale-downs from which the idle CPU of a pod is estimated.
@@ -50,6 +54,23 @@ func withoutIdle(u *Usage, target float64) (float64, []float64) {
 			n = work[i] / target
 		}
 		work[i] = max(0, work[i]-idle*n)
+		if i > 0 && u.CPU[i] == u.CPU[i-1] { // held during a warm-up, with the idle CPU of the earlier pods
+			work[i] = work[i-1]
+		}
 	}
 	return idle, work
+}
+
+// WithIdle returns the CPU demand as it was measured, with the idle CPU of the pods that have served it.
+func (w *Workload) WithIdle() Trace {
+	work := w.Demand[schemas.CPU]
+	measured := Trace{work.Start, slices.Clone(work.Values)}
+	for i, cores := range work.Values {
+		pods := w.Serving.At(work.Start.Add(time.Duration(i) * time.Minute))
+		if math.IsNaN(pods) {
+			pods = cores / w.Within(schemas.CPU, cmp.Or(w.Utilization[schemas.CPU], 1))
+		}
+		measured.Values[i] += w.IdleCPU * pods
+	}
+	return measured
 }

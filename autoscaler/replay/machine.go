@@ -31,8 +31,15 @@ type Machine struct {
 	// longer matters are in the first group.
 	pods     []hpa.Pod
 	readyAt  []time.Duration
-	replicas int32
+	replicas int32 // the desired number
+	present  int32 // differs from it during a rollout
 	ready    int32
+	// outdated is the number of the oldest pods that a rollout has yet to replace, and rollouts has the
+	// beginnings of the coming ones.
+	outdated  int32
+	rollouts  []time.Duration
+	nodeWaits Trace
+	warmUpFor time.Duration
 	// spread is the number of pods that were Ready when the usage was measured that is seen now.
 	// Later has its next values, and noted is the last of all these.
 	spread, noted int32
@@ -56,6 +63,7 @@ type signal struct {
 	serves     float64 // by a pod, 0 where that is not judged
 	own, limit float64 // the least and the most that a pod uses
 	starting   float64 // what a pod uses until it is Ready
+	warming    float64 // what it then uses besides its work, for a while
 	target     bool    // the autoscaler looks at it
 	exact      int64   // the request as the autoscaler computes with it
 }
@@ -76,7 +84,7 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 		return nil, err
 	}
 	m := &Machine{
-		config: c, most: w.MaxReplicas, startUp: w.StartUp, start: start, now: day,
+		config: c, most: w.MaxReplicas, startUp: w.StartUp, nodeWaits: w.NodeWaits, start: start, now: day,
 		spec: hpa.Spec{MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, Behavior: w.Behavior},
 	}
 	first := w.MinReplicas
@@ -86,6 +94,9 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 		if r == schemas.CPU {
 			s.own, s.limit = w.IdleCPU, cmp.Or(w.CPULimit, s.limit)
 			s.starting = min(w.StartCPU, s.limit)
+			if w.WarmUp.CPU > 0 && w.Utilization[r] > 0 {
+				s.warming, m.warmUpFor = w.WarmUp.CPU, time.Duration(w.WarmUp.For)
+			}
 		} else if r == schemas.Memory && w.Memory != nil {
 			s.own = w.Memory.Own
 		}
@@ -119,7 +130,8 @@ func New(c Config, w *Workload, start time.Time) (*Machine, error) {
 	if i := slices.IndexFunc(m.signals, func(s signal) bool { return s.target && s.exact > 0 }); i >= 0 && len(m.spec.Targets) == 1 {
 		m.only = &m.signals[i]
 	}
-	m.ready = m.replicas
+	m.present, m.ready = m.replicas, m.replicas
+	m.scheduleRollouts(w)
 	m.readings = make([][]hpa.Reading, len(m.spec.Targets))
 	m.pods = []hpa.Pod{{Ready: hpa.Ready, Started: 1, Transition: 1, Alike: m.replicas - 1}}
 	m.readyAt = []time.Duration{1}
@@ -158,7 +170,7 @@ func (m *Machine) Now() time.Time {
 }
 
 // Replicas returns the number of pods, Ready or not.
-func (m *Machine) Replicas() int32 { return m.replicas }
+func (m *Machine) Replicas() int32 { return m.present }
 
 // Bounds returns the bounds of the autoscaler.
 func (m *Machine) Bounds() (minReplicas, maxReplicas int32) {
@@ -185,7 +197,7 @@ func (m *Machine) Next() *Minute { return m.next(m.spec.MinReplicas) }
 func (m *Machine) next(late int32) *Minute {
 	period := m.config.HPA.SyncPeriod
 	m.minute = Minute{Start: m.Now(), CPU: math.NaN(), Memory: math.NaN()}
-	podTime := time.Duration(0)
+	podTime, steady := time.Duration(0), true
 	for begin, end := m.now, m.now+time.Minute; m.now < end; {
 		if m.now >= m.due {
 			m.settle()
@@ -204,9 +216,14 @@ func (m *Machine) next(late int32) *Minute {
 			m.recommendAll()
 		}
 		next := m.now + period
-		if n := m.desired(); n != m.replicas {
-			m.scale(n)
+		n := m.desired()
+		scaled := n != m.replicas
+		if scaled {
+			m.replicas, m.due = n, 0
 			m.minute.Changes++
+		}
+		if (scaled || m.outdated > 0) && m.reconcile() || scaled {
+			steady = false
 		} else if quiet := min(m.due, m.stale, until); quiet > next { // nothing that the autoscaler sees changes until then
 			last := end - period
 			for last >= quiet {
@@ -219,10 +236,10 @@ func (m *Machine) next(late int32) *Minute {
 		if m.triggers != nil && m.triggers.actual != nil {
 			m.work(next)
 		}
-		podTime += time.Duration(m.replicas) * (next - m.now)
+		podTime += time.Duration(m.present) * (next - m.now)
 		m.now = next
 	}
-	if m.minute.Replicas = float64(m.replicas); m.minute.Changes > 0 {
+	if m.minute.Replicas = float64(m.present); !steady {
 		m.minute.Replicas = podTime.Minutes()
 	}
 	m.minute.MinReplicas = m.spec.MinReplicas
@@ -234,6 +251,9 @@ func (m *Machine) next(late int32) *Minute {
 func (m *Machine) settle() {
 	if len(m.pods) > 1 {
 		for i := len(m.pods) - 1; i > 0 && m.pods[i].Ready != hpa.Ready; i-- {
+			if m.pods[i].Started <= m.now {
+				m.pods[i].Phase = hpa.Running
+			}
 			if m.readyAt[i] <= m.now {
 				m.pods[i].Ready, m.pods[i].Transition = hpa.Ready, m.readyAt[i]
 				m.ready += 1 + m.pods[i].Alike
@@ -244,7 +264,7 @@ func (m *Machine) settle() {
 		for ; old < len(m.pods); old++ {
 			p := &m.pods[old]
 			starting := p.Started+m.config.HPA.CPUInitializationPeriod > m.now && m.readyAt[old]+m.config.MetricsWindow > seen
-			if p.Ready != hpa.Ready || m.readyAt[old] > seen || starting {
+			if p.Ready != hpa.Ready || m.readyAt[old]+m.warmUpFor > seen || starting {
 				break
 			}
 			m.pods[0].Alike += 1 + p.Alike
@@ -264,10 +284,14 @@ func (m *Machine) settle() {
 	if m.due, m.stale = math.MaxInt64, 0; len(m.later) > 0 {
 		m.due = m.later[0].from
 	}
+	m.beginRollout()
+	if len(m.rollouts) > 0 {
+		m.due = min(m.due, m.rollouts[0])
+	}
 	c := &m.config
 	for i := 1; i < len(m.pods); i++ {
 		started, ready := m.pods[i].Started, m.readyAt[i]
-		for _, at := range [...]time.Duration{ready, started + c.MetricsDelay, ready + c.MetricsDelay, ready + c.MetricsDelay + c.MetricsWindow, started + c.HPA.CPUInitializationPeriod} {
+		for _, at := range [...]time.Duration{started, ready, ready + m.warmUpFor + c.MetricsDelay, started + c.MetricsDelay, ready + c.MetricsDelay, ready + c.MetricsDelay + c.MetricsWindow, started + c.HPA.CPUInitializationPeriod} {
 			if at > m.now {
 				m.due = min(m.due, at)
 			}
@@ -313,9 +337,9 @@ func (m *Machine) judge() {
 func (m *Machine) recommend() {
 	seen := m.now - m.config.MetricsDelay
 	m.stale = m.now + time.Minute - seen%time.Minute
-	if s := m.only; s != nil && len(m.pods) == 1 && m.spread > 0 { // as in most minutes
+	if s := m.only; s != nil && len(m.pods) == 1 && m.outdated == 0 && m.spread > 0 { // as in most minutes
 		if demand := s.at(m.index(seen)); demand >= 0 {
-			m.recommended = hpa.Even(&m.config.HPA, &m.spec, m.replicas, s.share(demand, m.spread), s.exact)
+			m.recommended = hpa.Even(&m.config.HPA, &m.spec, m.replicas, s.share(demand, m.spread, 0), s.exact)
 			return
 		}
 	}
@@ -326,9 +350,9 @@ func (m *Machine) recommend() {
 			continue
 		}
 		demand := s.at(m.index(seen))
-		share := int64(0)
+		var share, warming int64
 		if m.spread > 0 && demand >= 0 {
-			share = s.share(demand, m.spread)
+			share, warming = s.share(demand, m.spread, 0), s.share(demand, m.spread, s.warming)
 		}
 		readings := slices.Grow(m.readings[target][:0], len(m.pods))[:len(m.pods)]
 		for j := range m.pods {
@@ -336,8 +360,10 @@ func (m *Machine) recommend() {
 			*r = hpa.Reading{Request: s.exact}
 			if demand == demand && m.pods[j].Started <= seen {
 				r.Known, r.Timestamp, r.Window = true, seen, m.config.MetricsWindow
-				if m.readyAt[j] <= seen {
+				if m.readyAt[j]+m.warmUpFor <= seen {
 					r.Value = share
+				} else if m.readyAt[j] <= seen {
+					r.Value = warming
 				} else if own := max(s.own, s.starting); own > 0 {
 					r.Value = thousandths(own)
 				}
@@ -350,9 +376,9 @@ func (m *Machine) recommend() {
 	m.recommended, _ = hpa.Most(&m.config.HPA, m.now, &m.spec, m.replicas, m.pods, m.readings)
 }
 
-// share returns what one of some pods uses, in thousandths.
-func (s *signal) share(demand float64, pods int32) int64 {
-	v := s.own + demand/float64(pods)
+// share returns what one of some pods uses, in thousandths, with an extra amount of its own.
+func (s *signal) share(demand float64, pods int32, extra float64) int64 {
+	v := s.own + extra + demand/float64(pods)
 	if v > s.limit {
 		v = s.limit
 	}
@@ -361,30 +387,3 @@ func (s *signal) share(demand float64, pods int32) int64 {
 
 // thousandths rounds a quantity up to whole thousandths, as Kubernetes does.
 func thousandths(v float64) int64 { return int64(math.Ceil(v*1000 - 1e-9)) }
-
-// scale adds pods or removes the youngest.
-func (m *Machine) scale(n int32) {
-	if n > m.replicas {
-		m.minute.Starts += int(n - m.replicas)
-		pod := hpa.Pod{Ready: hpa.NotReady, Started: m.now, Transition: m.now, Alike: n - m.replicas - 1}
-		if m.startUp == 0 {
-			pod.Ready = hpa.Ready
-			m.ready += n - m.replicas
-		}
-		m.pods = append(m.pods, pod)
-		m.readyAt = append(m.readyAt, m.now+m.startUp)
-	}
-	for less := m.replicas - n; less > 0; {
-		last := len(m.pods) - 1
-		removed := min(less, 1+m.pods[last].Alike)
-		if m.pods[last].Ready == hpa.Ready {
-			m.ready -= removed
-		}
-		m.pods[last].Alike -= removed
-		if m.pods[last].Alike < 0 && last > 0 { // the first group stays, also without a pod
-			m.pods, m.readyAt = m.pods[:last], m.readyAt[:last]
-		}
-		less -= removed
-	}
-	m.replicas, m.due = n, 0
-}

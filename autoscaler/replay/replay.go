@@ -10,8 +10,8 @@
 // the next one, unless the work may wait: then it forms a queue, and a minute counts if the oldest
 // work waits too long. [Describe] makes the input of a replay from what was measured.
 //
-// The simulation is simpler than a cluster. Pods always fit, and always become Ready
-// after the same time. A removed pod is gone at once. The youngest pods are removed
+// The simulation is simpler than a cluster. Pods become Ready in the order of their
+// creation, and take the same time once they have a node. A removed pod is gone at once. The youngest pods are removed
 // first, while Kubernetes chooses at random among pods of a similar age.
 package replay
 
@@ -111,6 +111,12 @@ type Workload struct {
 	// StartCPU is the cores that a pod uses until it is Ready. The autoscaler counts them if that takes
 	// about five minutes or more.
 	StartCPU float64
+	// WarmUp is what a pod uses besides its work once it is Ready. The autoscaler counts it.
+	WarmUp schemas.WarmUp
+	// Rollouts are the times at which a rollout begins to replace all pods.
+	Rollouts []time.Time
+	// NodeWaits has the minutes that pods wait for a node before they start, by the minute of their creation.
+	NodeWaits Trace
 	// Memory says what each pod holds besides its part of the demand. Nil means nothing.
 	Memory *schemas.PodMemory
 	// Serving is the number of pods that have really served the demand, where that is known.
@@ -231,6 +237,9 @@ func (w *Workload) Validate() error {
 	if w.StartUp < 0 || w.StartUp > 24*time.Hour {
 		return invalid("start-up must be from 0s to 24h, but is %s", w.StartUp)
 	}
+	if !(w.WarmUp.CPU >= 0) || w.WarmUp.For < 0 || time.Duration(w.WarmUp.For) > time.Hour {
+		return invalid("a warm-up must use at least 0 cores for 0s to 1h, but uses %v for %s", w.WarmUp.CPU, time.Duration(w.WarmUp.For))
+	}
 	for r, q := range w.Requests {
 		if !(q > 0) || q > r.Limit() {
 			return invalid("%s request must be above 0 and at most %g, but is %v", r, r.Limit(), q)
@@ -350,7 +359,7 @@ const LiveDelay = 30 * time.Second
 // RunLive is [Run] with a live floor for each minute as well, which holds from [LiveDelay] into its
 // minute on. Minutes after the last one have none.
 func RunLive(c Config, w *Workload, start time.Time, floors, live []int32, each func(*Minute)) (Totals, error) {
-	return RunFunc(c, w, start, len(floors), func(minute int) (int32, int32) {
+	return RunFunc(c, w, Override{}, start, len(floors), func(minute int) (int32, int32) {
 		if minute < len(live) {
 			return floors[minute], live[minute]
 		}
@@ -360,11 +369,13 @@ func RunLive(c Config, w *Workload, start time.Time, floors, live []int32, each 
 
 // RunFunc is [RunLive] for some minutes whose floors depend on those before. It asks for the floor and
 // the live floor at the beginning of each minute.
-func RunFunc(c Config, w *Workload, start time.Time, minutes int, floors func(minute int) (planned, live int32), each func(*Minute)) (Totals, error) {
+func RunFunc(c Config, own *Workload, o Override, start time.Time, minutes int, floors func(minute int) (planned, live int32), each func(*Minute)) (Totals, error) {
+	w := o.apply(own)
 	m, err := New(c, w, start)
 	if err != nil {
 		return Totals{}, err
 	}
+	suspended := false
 	var held int32
 	var pace floor.Pace
 	limit := ScaleUpLimit(w.Behavior)
@@ -380,6 +391,15 @@ func RunFunc(c Config, w *Workload, start time.Time, minutes int, floors func(mi
 		minute := m.next(late)
 		if each != nil {
 			each(minute)
+		}
+		if o.Suspended == nil || o.Suspended(minute) == suspended {
+			continue
+		}
+		suspended = !suspended
+		if suspended {
+			m.configure(own)
+		} else {
+			m.configure(w)
 		}
 	}
 	return m.Totals(), nil

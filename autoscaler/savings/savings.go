@@ -165,6 +165,10 @@ func pastOf(w *Workload, to time.Time) *tuning.Past {
 		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(), Budget: w.Budget, Calendar: w.Calendar,
 	}
 	for r, trace := range w.Demand {
+		if r == schemas.CPU && w.IdleCPU > 0 { // an installation forecasts what it measures
+			trace = w.WithIdle()
+			past.Measured = &trace
+		}
 		if len(trace.Values) > 0 && w.Requests[r] > 0 {
 			past.Series[r] = buckets(r, &trace, to)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -49,8 +50,10 @@ func (w *workload) read() reading {
 	if 10*slow > x.ready { // an installation takes the 0.9 quantile of the present pods
 		lead += schemas.Duration(w.Pods.NodeWait)
 	}
-	if start := cmp.Or(starting.StartCPU, w.setup.StartCPU); lead != w.setup.StartUp || start != w.setup.StartCPU {
+	w.meter.Add(&cpu, w.time(w.now))
+	if start := cmp.Or(starting.StartCPU, w.setup.StartCPU); lead != w.setup.StartUp || start != w.setup.StartCPU || !w.meter.Noted(w.setup) {
 		setup := *w.setup
+		w.meter.Note(&setup)
 		setup.StartUp, setup.StartCPU, w.setup = lead, start, &setup
 	}
 	demand := w.tracker.Next(cpu.Demand(), cpu.Warm, cpu.Settled, w.time(w.now))
@@ -72,8 +75,8 @@ func (w *workload) at(t time.Time) reading {
 	return reading{cpu: cpu.At(t), memory: memory.At(t), backlog: math.NaN(), pods: -1, ready: -1, floor: -1}
 }
 
-// Measured returns what could be measured of a component in the last minutes, and its setup. That
-// is nil if there is no such component, and must not be changed.
+// Measured returns what could be measured of a component in the last minutes, and its setup with
+// the usual start of those minutes. That is nil if there is no such component, and must not be changed.
 func (c *Cluster) Measured(id schemas.ComponentID, minutes int) (replay.Usage, *schemas.Setup) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -82,7 +85,7 @@ func (c *Cluster) Measured(id schemas.ComponentID, minutes int) (replay.Usage, *
 		return u, nil
 	}
 	u.CPU, u.Memory = make([]float64, minutes), make([]float64, minutes)
-	pods, ready := make([]int32, minutes), make([]int32, minutes)
+	pods, ready, setups := make([]int32, minutes), make([]int32, minutes), make([]*schemas.Setup, minutes)
 	for i := range minutes {
 		var x reading
 		if k := len(w.measured) - minutes + i; k >= 0 {
@@ -91,10 +94,13 @@ func (c *Cluster) Measured(id schemas.ComponentID, minutes int) (replay.Usage, *
 			x = w.at(u.Start.Add(time.Duration(i) * time.Minute))
 		}
 		u.CPU[i], u.Memory[i], pods[i], ready[i] = x.cpu, x.memory, x.pods, x.ready
+		setups[i] = x.setup
 		if w.setup.Triggers != nil {
 			u.Load, u.Backlog = append(u.Load, w.load(schemas.Custom, u.Start.Add(time.Duration(i)*time.Minute))), append(u.Backlog, x.backlog)
 		}
 	}
 	u.Pods, u.Ready = replay.Counts(pods), replay.Counts(ready)
-	return u, w.setup
+	setup := *w.setup
+	startup.SetUsual(&setup, setups)
+	return u, &setup
 }

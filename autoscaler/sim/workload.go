@@ -10,6 +10,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -41,6 +42,7 @@ type workload struct {
 	minutes  []Minute  // not yet told to the observers
 	measured []reading // of the last minutes
 	tracker  schemas.DemandTracker
+	meter    startup.Meter
 }
 
 // epoch is the time for which the first pods have run: their age plays no part.

@@ -6,12 +6,17 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/live"
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/samples"
 )
 
-// refutes is the multiple of a plateau at which pods show that it was no ceiling.
-const refutes = 1.05
+const (
+	// refutes is the multiple of a plateau at which pods show that it was no ceiling.
+	refutes = 1.05
+	// plateauLasts is the time for which a plateau holds otherwise.
+	plateauLasts = (Days + 1) * day
+)
 
 // Plateaus returns the components whose pods have gone flat under a raised target (see
 // [live.Plateau]), from the decisions before and the usage up to an end. A plateau stays for a week,
@@ -35,7 +40,7 @@ func Plateaus(ctx context.Context, s *samples.Snapshot, before []schemas.Decisio
 		if m := recent[d.Component]; m != nil && m.scaled.Setup() != nil {
 			level = m.plateau(d, start)
 		}
-		if level != nil && end.Sub(level.At) < (Days+1)*day && !d.Policy.Ignored.Overlaps(level.At, level.At.Add(time.Minute)) {
+		if level != nil && end.Sub(level.At) < plateauLasts && !d.Policy.Ignored.Overlaps(level.At, level.At.Add(time.Minute)) {
 			out[d.Component] = level
 		}
 	}
@@ -44,22 +49,58 @@ func Plateaus(ctx context.Context, s *samples.Snapshot, before []schemas.Decisio
 
 // plateau returns the plateau that holds after the minutes from a start on, or nil.
 func (m *measured) plateau(d *schemas.Decision, start time.Time) *schemas.Level {
-	level, above, request := d.Plateau, 0, m.scaled.Setup().Requests[schemas.CPU]
-	shares := make([]float64, len(m.CPU))
+	watch := plateauWatch{policy: &d.Policy, request: m.scaled.Setup().Requests[schemas.CPU], from: d.Time.Truncate(schemas.DefaultStep), level: d.Plateau}
 	for i, cpu := range m.CPU {
-		if shares[i] = cpu / float64(m.scaled.Ready[i]) / request; m.scaled.Ready[i] <= 0 {
-			shares[i] = math.NaN()
+		watch.add(cpu, m.scaled.Ready[i], start.Add(time.Duration(i)*time.Minute))
+	}
+	return watch.level
+}
+
+// plateauWatch follows the usage of pods under the raised target of a policy, minute by minute.
+type plateauWatch struct {
+	policy  *schemas.Policy
+	request float64   // cores
+	from    time.Time // since when the target is raised
+
+	shares []float64
+	level  *schemas.Level // nil while there is no plateau
+	above  int            // minutes that refute it
+}
+
+// add takes the cores that some Ready pods use together.
+func (w *plateauWatch) add(cpu float64, ready int32, at time.Time) {
+	share := cpu / float64(ready) / w.request
+	if ready <= 0 {
+		share = math.NaN()
+	}
+	w.shares = append(w.shares, share)
+	switch {
+	case w.level == nil && !at.Before(w.from):
+		if flat, ok := live.Plateau(w.policy, w.shares); ok {
+			w.level, w.above = &schemas.Level{Cores: flat * w.request, At: at}, 0
 		}
-		switch at := start.Add(time.Duration(i) * time.Minute); {
-		case level == nil && !at.Before(d.Time.Truncate(schemas.DefaultStep)):
-			if share, ok := live.Plateau(&d.Policy, shares[:i+1]); ok {
-				level, above = &schemas.Level{Cores: share * request, At: at}, 0
-			}
-		case level != nil && at.After(level.At) && shares[i]*request > refutes*level.Cores:
-			if above++; above == sightings {
-				level = nil
-			}
+	case w.level != nil && at.After(w.level.At) && share*w.request > refutes*w.level.Cores:
+		if w.above++; w.above == sightings {
+			w.level = nil
 		}
 	}
-	return level
+}
+
+// override returns how a replay sets the target and the window of a setting. As in an installation, a
+// raised CPU target is restored while the pods are on a plateau.
+func (p *Past) override(s setting) replay.Override {
+	w := &p.Workload
+	o := replay.Override{Target: s.target, Window: s.stabilization}
+	if s.target <= w.Target() || !p.follows() || p.KeepsWindow {
+		return o // self-scaling does not set that target, or does not see each minute
+	}
+	watch := plateauWatch{policy: &schemas.Policy{CPUUtilization: w.Target(), TunedTarget: s.target}, request: w.Requests[schemas.CPU]}
+	o.Suspended = func(m *replay.Minute) bool {
+		if watch.level != nil && m.Start.Sub(watch.level.At) >= plateauLasts {
+			watch.level = nil
+		}
+		watch.add(m.CPU+w.IdleCPU*float64(m.Ready), m.Ready, m.Start)
+		return watch.level != nil
+	}
+	return o
 }

@@ -37,6 +37,7 @@ type Review struct {
 	withLive map[setting][]int32 // live floors
 	done     map[setting][]replay.Totals
 	limited  map[setting][]bool        // by day: the budget has kept a floor down
+	severe   map[setting][]int         // by day: see [severity]
 	alone    []float64                 // the pods of each minute under the autoscaler alone
 	walked   map[Price]*schemas.Choice // for the last day
 }
@@ -60,7 +61,7 @@ func (p *Past) Review(from time.Time) *Review {
 func newReview(p *Past, start time.Time, m *made) *Review {
 	return &Review{
 		past: p, start: start, days: int(p.End.Sub(start) / day), made: m,
-		withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, limited: map[setting][]bool{}, walked: map[Price]*schemas.Choice{},
+		withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, limited: map[setting][]bool{}, severe: map[setting][]int{}, walked: map[Price]*schemas.Choice{},
 	}
 }
 
@@ -76,16 +77,19 @@ func (r *Review) of(s setting) ([]replay.Totals, error) {
 	if out, ok := r.done[s]; ok {
 		return out, nil
 	}
-	out := make([]replay.Totals, r.days)
+	out, severe := make([]replay.Totals, r.days), make([]int, r.days)
 	minute := 0
 	err := r.run(s, func(m *replay.Minute) {
 		out[minute/minutesADay].Count(m)
+		if m.Deficit > severity*float64(m.Ready) {
+			severe[minute/minutesADay]++
+		}
 		minute++
 	})
 	if err != nil {
 		return nil, err
 	}
-	r.done[s] = out
+	r.done[s], r.severe[s] = out, severe
 	return out, nil
 }
 
@@ -97,12 +101,6 @@ func (r *Review) run(s setting, each func(*replay.Minute)) error {
 // under is [Review.run] with the floors that people have scheduled for each minute, which may be nil.
 func (r *Review) under(s setting, scheduled []int32, each func(*replay.Minute)) error {
 	w := r.past.Workload
-	if s.target > 0 {
-		w.SetTarget(s.target)
-	}
-	if s.stabilization > 0 {
-		w.StabilizeDown(s.stabilization)
-	}
 	none := r.floorsAt(setting{})
 	if scheduled == nil {
 		scheduled = none
@@ -125,7 +123,7 @@ func (r *Review) under(s setting, scheduled []int32, each func(*replay.Minute)) 
 	}
 	r.limited[s] = spent.limited
 	now, counted := 0, r.past.Ignored.Blank(r.alone, r.start, time.Minute)
-	_, err = replay.RunFunc(replay.Config{}, &w, r.start, len(planned), func(minute int) (int32, int32) {
+	_, err = replay.RunFunc(replay.Config{}, &w, r.past.override(s), r.start, len(planned), func(minute int) (int32, int32) {
 		now = minute
 		if math.IsNaN(counted[now]) {
 			return scheduled[now], 0
@@ -178,6 +176,18 @@ func (r *Review) outcome(s setting, end time.Time) (schemas.Outcome, error) {
 		Quantile: s.quantile, LivePrice: float64(s.live), Target: s.target, StabilizationSeconds: int32(s.stabilization / time.Second),
 		Short: sum.UnderProvisionedMinutes, Hot: sum.HotMinutes, Hours: sum.ReplicaHours(), Starts: sum.Starts,
 	}, nil
+}
+
+// severity is the share by which the demand of a severe minute exceeds the capacity of the Ready pods.
+const severity = .15
+
+// severeIn returns the number of severe minutes of a replayed setting in the days before an end.
+func (r *Review) severeIn(s setting, end time.Time) (sum int) {
+	last := int(end.Sub(r.start) / day)
+	for _, minutes := range r.severe[s][last-Days : last] {
+		sum += minutes
+	}
+	return sum
 }
 
 // floorsAt returns the floor of each minute: the highest demand, at a level of the peaks, until

@@ -15,6 +15,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/forecast/pretrained"
+	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/daily"
@@ -191,7 +192,7 @@ func choose(d *schemas.Decision, h *schemas.History, week *measured, before *sch
 	if setup != nil {
 		*described = *setup
 		described.MinReplicas, described.MaxReplicas = p.MinReplicas, p.MaxReplicas // those of the floors
-		described.StartCPU = week.scaled.StartCPU()
+		startup.SetUsual(described, week.scaled.Setups)
 	}
 	w, err := replay.Describe(described, *p, replay.Usage{
 		Start: end.Add(-Days * day), CPU: week.CPU, Memory: week.Memory, Load: ofMetric(week.Load, h.Series[schemas.Custom]), Backlog: week.Backlog,

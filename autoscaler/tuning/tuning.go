@@ -320,6 +320,20 @@ func (s *search) allows(o *schemas.Outcome) bool {
 	return o.Hot <= max(s.alone.Hot, hot)
 }
 
+// deepens reports whether a replayed setting may trade slight shortages for severe ones, although the capacity
+// is a guess. If pods serve more than that guess, only the severe ones are real. Where usage was capped, it
+// is unknown how severe they are under a raised target.
+func (s *search) deepens(x setting) bool {
+	r, w := s.review, &s.review.past.Workload
+	if !r.past.guessed() {
+		return false
+	}
+	if x.target > w.Target() && w.CappedMinutes(s.end.Add(-Days*day), s.end) > few {
+		return true
+	}
+	return r.severeIn(x, s.end) > r.severeIn(r.past.own(), s.end)+few
+}
+
 // best returns the best floor with one of the settings, or least if none is clearly better.
 func (s *search) best(least schemas.Outcome, among []setting) (schemas.Outcome, error) {
 	limit := s.cost(&least) * (1 - margin)
@@ -332,7 +346,7 @@ func (s *search) best(least schemas.Outcome, among []setting) (schemas.Outcome, 
 		s.limited = s.limited || limited
 		// Another target or window is given back as soon as floors are limited.
 		tuned := x.target != s.alone.Target || x.stabilization != 0
-		if c := s.cost(&o); err == nil && c < limit && s.allows(&o) && !(tuned && limited) {
+		if c := s.cost(&o); err == nil && c < limit && s.allows(&o) && !(tuned && (limited || s.deepens(x))) {
 			least, limit = o, c
 		}
 		return o, err

@@ -360,21 +360,6 @@ type Scaled struct {
 	Setups []*schemas.Setup
 }
 
-// StartCPU returns the median of [schemas.Setup.StartCPU] over the minutes that have one, or 0.
-func (c *Scaled) StartCPU() float64 {
-	var all []float64
-	for _, s := range c.Setups {
-		if s != nil && s.StartCPU > 0 {
-			all = append(all, s.StartCPU)
-		}
-	}
-	if all == nil {
-		return 0
-	}
-	slices.Sort(all)
-	return all[len(all)/2]
-}
-
 // Setup returns the newest setup, or nil if none is known.
 func (c *Scaled) Setup() *schemas.Setup {
 	for _, s := range slices.Backward(c.Setups) {

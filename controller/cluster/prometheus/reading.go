@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -25,6 +26,9 @@ type reading struct {
 	warm, settled int32
 	// startCPU is the most cores of a pod that is not Ready.
 	startCPU float64
+	// warmUp and rollouts are those of [schemas.Setup], as far as the minutes up to this one show them.
+	warmUp   *schemas.WarmUp
+	rollouts []time.Time
 	// unread is a pod that has long been Ready, and has no usage.
 	unread *pod
 }
@@ -34,6 +38,8 @@ func (c *chunk) readings(x *component) []reading {
 	out := make([]reading, c.minutes())
 	readiness := slices.ContainsFunc(x.pods, func(p *pod) bool { return p.ready != nil })
 	var alive []*pod
+	var meter startup.Meter
+	var started schemas.Setup
 	for i := range out {
 		r := reading{cpu: math.NaN(), memory: math.NaN(), pods: -1, ready: -1}
 		alive = alive[:0]
@@ -47,7 +53,7 @@ func (c *chunk) readings(x *component) []reading {
 		switch {
 		case len(alive) > 0 && readiness:
 			r.pods = int32(len(alive))
-			c.demand(&r, x, alive, i)
+			c.demand(&r, x, alive, i, &meter)
 		case len(alive) > 0:
 			r.pods = int32(len(alive))
 			r.cpu, r.memory = totals(alive, i)
@@ -58,6 +64,10 @@ func (c *chunk) readings(x *component) []reading {
 		case !slices.ContainsFunc(x.pods, func(p *pod) bool { return !p.named }): // so that none is overlooked
 			r.cpu, r.memory = totals(x.pods, i)
 		}
+		if !meter.Noted(&started) {
+			meter.Note(&started)
+		}
+		r.warmUp, r.rollouts = started.WarmUp, started.Rollouts
 		out[i] = r
 	}
 	for i := 1; i < len(out); i++ {
@@ -111,7 +121,7 @@ func orZero(v float64) float64 {
 // goes has shared the work when the others were measured. The demand is between that without such
 // pods and that with them, and [chunk.readings] takes what is nearest to the minutes around it: a
 // change in the number of pods makes no peak and no dip.
-func (c *chunk) demand(r *reading, x *component, alive []*pod, i int) {
+func (c *chunk) demand(r *reading, x *component, alive []*pod, i int, meter *startup.Meter) {
 	var least, most schemas.CPUReading
 	var unread, silent, withoutMemory int32 // Ready pods without a reading: for long, and as they come or go
 	lag, ahead := c.lag(), min(i+c.lag(), len(alive[0].states)-1)
@@ -153,6 +163,7 @@ func (c *chunk) demand(r *reading, x *component, alive []*pod, i int) {
 	}
 	least.Limit, least.Throttled = c.limit(x, alive, i), least.Throttled/float64(max(1, least.Warm))
 	most.Limit, most.Throttled = least.Limit, least.Throttled
+	meter.Add(&most, c.time(i).Time())
 	r.aged, r.warm, r.settled = true, least.Warm, least.Settled
 	r.cpu = most.Demand() * (float64(most.Ready+unread+silent) / float64(most.Ready))
 	if least.Ready > 0 {
@@ -313,6 +324,7 @@ func (c *chunk) sample(x *component, first int, readings []reading) schemas.Samp
 		for _, r := range readings {
 			scaling.Setup.NoteStart(r.startCPU)
 		}
+		scaling.Setup.WarmUp, scaling.Setup.Rollouts = readings[n-1].warmUp, readings[n-1].rollouts
 		if x.load != nil {
 			scaling.Setup.LoadProblem = x.load.problem(first + n - 1)
 		}

@@ -71,3 +71,11 @@ func TestTheCPUOfAStartIsRecorded(t *testing.T) {
 		t.Errorf("a start takes %v cores in the bucket of the rollout and %v in the next, want 3 and none", during, after)
 	}
 }
+
+func TestARolloutIsRecordedInEachBucketThatSeesIt(t *testing.T) {
+	for _, s := range rollout(t) {
+		if got, want := s.Scaling.Setup.Rollouts, midnight.Add(12*time.Minute); len(got) != 1 || !got[0].Equal(want) {
+			t.Errorf("from %s on, the rollouts are %v, want one at %s", s.Start, got, want)
+		}
+	}
+}

@@ -29,6 +29,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -57,7 +58,7 @@ type Sampler struct {
 	mu       sync.Mutex
 	buckets  map[time.Time]*bucket
 	recent   recent
-	trackers map[schemas.ComponentID]schemas.DemandTracker
+	trackers map[schemas.ComponentID]*tracker
 }
 
 var _ schemas.UsageSource = (*Sampler)(nil)
@@ -166,18 +167,33 @@ type reading struct {
 	metric   *schemas.Metric              // the metric of the autoscaler, or nil
 }
 
-// trackDemand sets the CPU demand of each reading, and returns the trackers for the next minute.
-func trackDemand(before map[schemas.ComponentID]schemas.DemandTracker, found map[schemas.ComponentID]*reading, now time.Time) map[schemas.ComponentID]schemas.DemandTracker {
-	after := make(map[schemas.ComponentID]schemas.DemandTracker, len(found))
+// tracker is what the earlier readings of a component tell about the next one.
+type tracker struct {
+	demand schemas.DemandTracker
+	starts startup.Meter
+}
+
+// trackDemand sets the CPU demand and the warm-up of each reading, and returns the trackers for the next minute.
+func trackDemand(before map[schemas.ComponentID]*tracker, found map[schemas.ComponentID]*reading, now time.Time) map[schemas.ComponentID]*tracker {
+	after := make(map[schemas.ComponentID]*tracker, len(found))
 	for id, r := range found {
-		tracker := before[id]
+		t := before[id]
+		if t == nil {
+			t = &tracker{}
+		}
 		if r.mostlyMeasured() {
-			r.demand = tracker.Next(r.cpu.Demand(), r.cpu.Warm, r.cpu.Settled, now)
+			t.starts.Add(&r.cpu, now)
+			r.demand = t.demand.Next(r.cpu.Demand(), r.cpu.Warm, r.cpu.Settled, now)
 			if r.usage != nil {
 				r.usage[schemas.CPU] = r.demand
 			}
 		}
-		after[id] = tracker
+		if r.setup != nil && !t.starts.Noted(r.setup) {
+			setup := *r.setup
+			t.starts.Note(&setup)
+			r.setup = &setup
+		}
+		after[id] = t
 	}
 	return after
 }

@@ -44,7 +44,7 @@ func TestWarmUpAfterARolloutIsNoDemand(t *testing.T) {
 	}
 }
 
-func TestTheCPUOfAStartIsRecorded(t *testing.T) {
+func TestTheCPUOfAStartAndOfAWarmUpIsRecorded(t *testing.T) {
 	f := start(t)
 	const workload = `apiVersion: apps/v1
 kind: StatefulSet
@@ -57,12 +57,13 @@ metadata: {name: web}
 spec: {scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: web}, maxReplicas: 9}
 ---
 `
-	pods := strings.ReplaceAll(pod("a", "web", true)+pod("b", "web", false), "labels:", "ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: web, uid: web, controller: true}], labels:")
-	f.server.Load("k", workload+pods+metrics("a", noon, "500m", "1Mi")+metrics("b", noon, "3", "1Mi"))
+	young := strings.Replace(pod("c", "web", true), "type: Ready,", "type: Ready, lastTransitionTime: '2026-03-09T11:58:00Z',", 1)
+	pods := strings.ReplaceAll(pod("a", "web", true)+pod("b", "web", false)+young, "labels:", "ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: web, uid: web, controller: true}], labels:")
+	f.server.Load("k", workload+pods+metrics("a", noon, "500m", "1Mi")+metrics("b", noon, "3", "1Mi")+metrics("c", noon, "2", "1Mi"))
 	if _, err := f.Read(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got := f.samples(t, noon, noon.Add(step))[0].Scaling; got == nil || got.Setup.StartCPU != 3 {
-		t.Errorf("the scaling is %+v, want a start of 3 cores", got)
+	if got := f.samples(t, noon, noon.Add(step))[0].Scaling; got == nil || got.Setup.StartCPU != 3 || got.Setup.WarmUp == nil || got.Setup.WarmUp.CPU != 1.5 {
+		t.Errorf("the scaling is %+v, want a start of 3 cores and a warm-up of 1.5", got)
 	}
 }

@@ -16,10 +16,12 @@ func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 	policy := w.policy()
 	(&schemas.Settings{PeakUtilization: w.capacity}).Overlay(&policy)
 	usage := replay.Usage{Start: start, CPU: widen(w.CPU), Memory: widen(w.Memory), Pods: widen(w.Replicas), Ready: widen(w.Ready), Load: widen(w.Load), Backlog: widen(w.Backlog)}
-	described, err := replay.Describe(&schemas.Setup{
+	setup := &schemas.Setup{
 		MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, Requests: w.Requests, CPULimit: w.CPULimit, Utilization: w.Targets,
-		Behavior: replay.SpellBehavior(w.Behavior), StartUp: schemas.Duration(w.LeadTime), Triggers: w.Triggers, StartCPU: usualStart(w.StartCPU),
-	}, policy, usage)
+		Behavior: replay.SpellBehavior(w.Behavior), StartUp: schemas.Duration(w.LeadTime), Triggers: w.Triggers,
+	}
+	w.setUsualStart(setup)
+	described, err := replay.Describe(setup, policy, usage)
 	if err != nil {
 		return nil, err
 	}
@@ -37,16 +39,6 @@ func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 func (w *workload) replayed(start time.Time) *savings.Workload {
 	out, _ := w.describe(start)
 	return out
-}
-
-// usualStart returns the median CPU of the starts that were measured, or 0.
-func usualStart(starts []float32) float64 {
-	measured := slices.DeleteFunc(widen(starts), func(v float64) bool { return !(v > 0) })
-	if len(measured) == 0 {
-		return 0
-	}
-	slices.Sort(measured)
-	return measured[len(measured)/2]
 }
 
 func widen(values []float32) []float64 {

@@ -27,6 +27,7 @@ const maxAge = 100 * day
 // keptDay has the [workload.series] of all workloads on a day, and what was found about them.
 type keptDay struct {
 	Series   [][7][]float32
+	Starts   [][]start
 	Findings prometheus.Findings
 }
 
@@ -36,7 +37,7 @@ func (w *workload) series() [7]*[]float32 {
 }
 
 // keptForm changes with the content of the files, so that older ones are read again from the server.
-const keptForm = 3
+const keptForm = 4
 
 // keptOf returns the folder for the workloads of an input.
 func keptOf(in *input) kept {
@@ -64,7 +65,7 @@ func (k kept) load(in *input, at time.Time, findings prometheus.Findings) bool {
 	}
 	defer f.Close()
 	var d keptDay
-	if gob.NewDecoder(f).Decode(&d) != nil || len(d.Series) != len(in.Workloads) {
+	if gob.NewDecoder(f).Decode(&d) != nil || len(d.Series) != len(in.Workloads) || len(d.Starts) != len(in.Workloads) {
 		return false // a damaged file is read again from the server
 	}
 	first := int(at.Sub(in.From) / time.Minute)
@@ -73,6 +74,9 @@ func (k kept) load(in *input, at time.Time, findings prometheus.Findings) bool {
 			if from := d.Series[i][k]; len(from) > 0 {
 				copy(in.known(to)[first:], from)
 			}
+		}
+		for _, s := range d.Starts[i] {
+			w.starts = append(w.starts, start{first + s.Minute, s.Setup})
 		}
 	}
 	maps.Copy(findings, d.Findings)
@@ -87,13 +91,14 @@ func (k kept) save(in *input, at time.Time, findings prometheus.Findings) {
 		return
 	}
 	first := int(at.Sub(in.From) / time.Minute)
-	d, known := keptDay{make([][7][]float32, len(in.Workloads)), findings}, false
+	d, known := keptDay{make([][7][]float32, len(in.Workloads)), make([][]start, len(in.Workloads)), findings}, false
 	for i, w := range in.Workloads {
 		for k, values := range w.series() {
 			if *values != nil {
 				d.Series[i][k] = (*values)[first : first+int(day/time.Minute)]
 			}
 		}
+		d.Starts[i] = w.startsOn(first)
 		if w.problem != "" {
 			return // the next report tries its query again
 		}

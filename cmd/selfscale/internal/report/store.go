@@ -13,6 +13,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/client"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
+	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/forecasts"
@@ -107,7 +108,12 @@ func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schem
 		in.Workloads = append(in.Workloads, w)
 		var setup *schemas.Setup
 		if k, ok := slices.BinarySearchFunc(scaled, id, func(s samples.Scaled, id schemas.ComponentID) int { return s.Component.Compare(id) }); ok {
-			setup = scaled[k].Setup()
+			if newest := scaled[k].Setup(); newest != nil {
+				usual := *newest
+				startup.SetUsual(&usual, scaled[k].Setups)
+				setup = &usual
+				w.noteStart(0, setup)
+			}
 			in.count(&w.Replicas, 0, scaled[k].Pods)
 			in.count(&w.Ready, 0, scaled[k].Ready)
 		}

@@ -79,6 +79,7 @@ type workload struct {
 	CPU, Memory, Replicas, Ready []float32
 	// Load, Backlog and StartCPU are the same for those of [schemas.Sample].
 	Load, Backlog, StartCPU []float32
+	starts                  []start
 }
 
 // label is the name in the table.
@@ -164,6 +165,7 @@ func (w *workload) add(in *input, s *schemas.Sample, step time.Duration) {
 	}
 	if s.Scaling != nil {
 		w.CPULimit, w.problem = s.Scaling.Setup.CPULimit, s.Scaling.Setup.LoadProblem
+		w.noteStart(first, &s.Scaling.Setup)
 		in.count(&w.Replicas, first, s.Scaling.Pods)
 		in.count(&w.Ready, first, s.Scaling.Ready)
 	}

@@ -88,18 +88,7 @@ func TestClosedLoopWithMixturesThatHaveFailed(t *testing.T) {
 		t.Skip("the flag -long runs it")
 	}
 	tryMixtures(t, []int{33, 98, 116, 124, 135, 142, 145, 146, 169, 182, 192}, false)
-	tryMixtures(t, []int{20}, true)
-}
-
-// knownFailures are the mixtures that still break a rule, with the further bad minutes and the points above
-// their report that they must not exceed.
-var knownFailures = map[int]struct {
-	withLife bool
-	harm     int
-	points   float64
-}{
-	20:  {true, 10, 35},  // the HPA adds pods for a long warm-up, which no replay has
-	145: {false, 12, 10}, // some pods wait for a node, which no replay knows
+	tryMixtures(t, []int{20, 32, 72, 78, 99, 116, 169, 173, 182, 184, 192}, true)
 }
 
 // tryMixtures runs each mixture alone for a week, and with self-scaling for the second one.
@@ -141,9 +130,6 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 		}
 		if with > alone+10 || cost > said+10 && !report.Capped {
 			tell, verdict = t.Errorf, "WORSE"
-		}
-		if known, ok := knownFailures[seeds[i]]; ok && verdict != "ok" && known.withLife == withLife && with-alone <= known.harm && cost-said <= known.points {
-			tell, verdict = t.Logf, "KNOWN FAILURE"
 		}
 		tell("%s %s: %d bad minutes, alone %d (reported %d, match %d %%); %+.1f %%, reported %s%+.1f %%; %s", verdict, w.Component, with, alone, report.Today.UnderProvisionedMinutes, 100*report.Match.Near/report.Match.Compared, cost, atLeast, said, described[i])
 		harm, dearest, sum, sumAlone = max(harm, with-alone), max(dearest, cost), sum+with, sumAlone+alone
