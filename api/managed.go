@@ -93,8 +93,10 @@ func (s *Server) wished(k *known, wanted []wish) (out []ServicePolicy, unknown [
 			continue
 		}
 		names := make([]string, 0, len(found[0].components))
+		automatic := map[string]bool{}
 		for _, c := range found[0].components {
 			names = append(names, c.ID.Component)
+			automatic[c.ID.Component] = c.Policy.Mode == schemas.Auto
 		}
 		asked := len(w.components)
 		w.components = slices.DeleteFunc(slices.Clone(w.components), func(c flagged) bool {
@@ -113,7 +115,7 @@ func (s *Server) wished(k *known, wanted []wish) (out []ServicePolicy, unknown [
 			p = k.policy(key[0], key[1])
 			changed[key] = p
 		}
-		manage(&p.ServicePolicy, names, w)
+		manage(&p.ServicePolicy, names, automatic, w)
 	}
 	if len(unknown) > 0 && len(changed) == 0 {
 		return nil, nil, badRequest(msgUnknownNames + strings.Join(unknown, ", "))
@@ -139,18 +141,23 @@ func (k *known) policy(namespace, name string) *ServicePolicy {
 	return &p
 }
 
-// modeOf returns the mode that holds for a component by what was set.
-func modeOf(p *wire.ServicePolicy, component string) schemas.Mode {
+// modeOf returns the mode that holds for a component by what was set. If nothing was, it can be automatic by
+// the defaults of the installation.
+func modeOf(p *wire.ServicePolicy, component string, automatic bool) schemas.Mode {
 	if m := p.Components[component].Mode; m != nil {
 		return *m
 	}
 	if p.Settings.Mode != nil {
 		return *p.Settings.Mode
 	}
+	if automatic {
+		return schemas.Auto
+	}
 	return schemas.DefaultPolicy().Mode
 }
 
-// manage carries out one wish. Names are the components that the service has.
+// manage carries out one wish. Names are the components that the service has, and automatic says
+// which of them are in mode Auto now.
 //
 // What is not managed may be in Shadow as well as Off, and a client that sends back
 // what it was sent must change neither: false changes only what is managed, and a
@@ -158,7 +165,7 @@ func modeOf(p *wire.ServicePolicy, component string) schemas.Mode {
 //
 // The original made a HorizontalPodAutoscaler for whatever it switched on. So what is
 // switched on here may have one made, unless somebody has said otherwise.
-func manage(p *wire.ServicePolicy, names []string, w wish) {
+func manage(p *wire.ServicePolicy, names []string, automatic map[string]bool, w wish) {
 	set := func(component string, m schemas.Mode) {
 		c := p.Components[component]
 		c.Mode = &m
@@ -169,7 +176,7 @@ func manage(p *wire.ServicePolicy, names []string, w wish) {
 	managed := p.Settings.Mode != nil && *p.Settings.Mode == auto
 	all := managed
 	for _, name := range names {
-		before[name] = modeOf(p, name)
+		before[name] = modeOf(p, name, automatic[name])
 		managed = managed || before[name] == auto
 		all = all && before[name] == auto
 	}

@@ -13,7 +13,7 @@ import (
 // it for Kubernetes. All methods return soon after their context ends. The controller may call them
 // again after an error. ReconcileFloors and SetLiveFloors may run at the same time as another method.
 type Cluster interface {
-	// Discover returns the components, sorted. It creates a policy with the mode Shadow for
+	// Discover returns the components, sorted. It creates a policy without settings for
 	// each service that has none.
 	Discover(ctx context.Context) ([]Component, error)
 	// Publish writes the state of each component to its policy. The controller calls it after
@@ -56,6 +56,8 @@ type Component struct {
 	// Settings spells what people have set about its floor, in any form. A change asks for a new
 	// decision.
 	Settings string
+	// Defaults is [schemas.Policy.Defaults] of its policy.
+	Defaults string
 	// Target is the workload, such as "Deployment/web". It may be empty.
 	Target string
 	// Replicas is the number in the workload's spec.

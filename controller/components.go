@@ -108,9 +108,9 @@ func undecided(c, before *Component, known bool, decision *schemas.Decision) boo
 		return false
 	}
 	if known {
-		return !before.scaled() || c.Settings != before.Settings
+		return !before.scaled() || c.Settings != before.Settings || c.Defaults != before.Defaults
 	}
-	return decision != nil && decision.Policy.Mode != schemas.Auto
+	return decision != nil && (decision.Policy.Mode != schemas.Auto || decision.Policy.Defaults != c.Defaults)
 }
 
 // floorsEnded reports whether a component still has a floor, but may no longer have one.

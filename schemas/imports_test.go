@@ -74,8 +74,9 @@ var ours = map[string][]string{
 	"autoscaler/live":              {"schemas", "autoscaler/internal/timetable", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
 	"autoscaler/tuning":            {"schemas", "internal/startup", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
-	"internal/startup": {"schemas"},
-	"internal/floor":   {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
+	"internal/startup":  {"schemas"},
+	"internal/floor":    {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
+	"internal/defaults": {"schemas"},
 
 	// Steps never import each other: they meet in the store.
 	"jobs":           {"schemas", "workflows", "store/artifact"},
@@ -91,7 +92,7 @@ var ours = map[string][]string{
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// What was forecast against what came, read from the store.
 	"controller/accuracy": {"jobs/review", "schemas", "schemas/columnar", "store/..."},
-	"controller/cluster":  {"schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/..."},
+	"controller/cluster":  {"schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/...", "internal/defaults"},
 	// The import paths of the first release, which forward.
 	"controller/framework": {"autoscaler/framework/..."},
 	"controller/plugins":   {"schemas", "autoscaler/framework/...", "autoscaler/plugins/..."},
@@ -101,7 +102,7 @@ var ours = map[string][]string{
 	// The loop's view of a cluster.
 	"controller/cluster/clusterstate": {"schemas", "internal/floor", "schemas/v1alpha1", "controller", "controller/cluster/..."},
 	// The inference step on a cluster.
-	"controller/cluster/clusterinference": {"schemas", "store/...", "autoscaler/...", "jobs", "jobs/inference", "controller/cluster/..."},
+	"controller/cluster/clusterinference": {"schemas", "internal/defaults", "store/...", "autoscaler/...", "jobs", "jobs/inference", "controller/cluster/..."},
 
 	"api/listen":         {"schemas"},
 	"api/externalscaler": {"schemas", "api/listen"}, // floors for KEDA
@@ -130,7 +131,7 @@ var heavy = map[string][]string{
 	"k8s.io/client-go/":                    {"controller/cluster/...", "api/access/kubernetes", "workflows/argo", "workflows/batch", "test/..."},
 	"k8s.io/metrics/":                      {"controller/cluster/...", "test/..."},
 	"k8s.io/api/":                          {"controller/cluster/...", "autoscaler/plugins/manifest", "controller/installation", "api/access/kubernetes", "cmd/...", "workflows/batch", "test/..."},
-	"k8s.io/apimachinery/":                 {"schemas/v1alpha1", "controller/cluster/...", "api/access/kubernetes", "autoscaler/plugins/manifest", "cmd/...", "workflows/argo", "workflows/batch", "workflows/change", "test/..."},
+	"k8s.io/apimachinery/":                 {"schemas/v1alpha1", "internal/defaults", "controller/cluster/...", "api/access/kubernetes", "autoscaler/plugins/manifest", "cmd/...", "workflows/argo", "workflows/batch", "workflows/change", "test/..."},
 	"github.com/julienschmidt/httprouter/": {"api"},
 	"google.golang.org/grpc/":              {"api/externalscaler"},
 	"github.com/danielgtaylor/huma/":       {"api"},

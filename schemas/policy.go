@@ -116,6 +116,9 @@ type Policy struct {
 	MetricKind string `json:"metricKind,omitempty"`
 	// Queue names the metric of the autoscaler that measures a queue, if it has one.
 	Queue string `json:"queue,omitempty"`
+	// Defaults is a digest of the entries of the installation's defaults that select the component, if any do.
+	// It tells a controller that has just started whether a decision was made under other ones.
+	Defaults string `json:"defaults,omitempty"`
 }
 
 // DefaultPolicy returns the policy of a component without any settings.

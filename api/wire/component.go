@@ -26,6 +26,10 @@ type Component struct {
 	Withheld      string `json:"withheld,omitempty" doc:"Why its mode is Shadow although Auto is set, and what to change; absent unless the installation is read-only"`
 	Profile       string `json:"profile,omitempty" doc:"The set of plugins that decides for the component; absent if it is the installation's"`
 
+	Labels   map[string]string `json:"labels,omitzero" required:"false" doc:"What a selector is matched against: the labels of the workload, with those of its autoscaler over them. Absent if they are unknown"`
+	Sources  map[string]string `json:"sources,omitempty" doc:"Where each setting comes from, by its name: a ScalingPolicy, an entry of the defaults, the autoscaler or a measurement. Other settings have their built-in defaults"`
+	ModeNote string            `json:"modeNote,omitempty" doc:"Why the mode is not the one that the defaults ask for, if it is unclear whether a person has chosen it"`
+
 	Target          *Target            `json:"target,omitempty" doc:"The workload of the component; absent if it is unknown"`
 	Autoscaler      string             `json:"autoscaler,omitempty" doc:"The autoscaler whose floor self-scaling sets" example:"HorizontalPodAutoscaler/web"`
 	Owned           bool               `json:"owned,omitempty" doc:"Whether self-scaling created that autoscaler"`

@@ -83,6 +83,10 @@ watchNamespaces: []
 # -- Installs for a trial in which nothing can change. No account may write to an autoscaler or a
 # workload, no admission is installed, and mode Auto works like Shadow.
 readOnly: false
+# -- Settings for many workloads at once, as an ordered list. An entry selects workloads by `namespaces` and by a
+# label `selector`, and has any settings of a ScalingPolicy, such as {namespaces: [shop], mode: Auto}. A policy's own
+# settings take precedence, and then the first entry that has a setting. See [defaults](../defaults.md).
+defaults: []
 
 # The source of usage. Without Prometheus, the controller or the standalone pod reads the
 # metrics API once a minute. The metrics API has no history.

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/selection"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/internal/defaults"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -49,6 +50,12 @@ type Component struct {
 	ReadOnly bool
 	// Instance is the workload's label app.kubernetes.io/instance.
 	Instance string
+	// WorkloadLabels are the labels of the workload itself, see [Component.Labels]. LabelsUnknown means that they
+	// cannot be looked up now.
+	WorkloadLabels map[string]string
+	LabelsUnknown  bool
+	// Defaults are the entries of [Scope.Defaults] for its namespace.
+	Defaults defaults.List
 }
 
 // Ref returns the reference to the workload.
@@ -116,6 +123,7 @@ func (c *Client) ComponentsUnder(ctx context.Context, scope Scope, scalers *Auto
 		component := w.component(ctx, f)
 		component.ReadOnly = c.ReadOnly
 		component.Owner = scalers.Owner(component.Ref(), component.Requests)
+		component.Defaults = scope.Defaults.In(f.id.Namespace)
 		component.NotForecast, component.Queue = f.triggers.left(), f.triggers.queue()
 		if user := component.Owner.User; user != nil {
 			component.Target.MaxReplicas = user.Bounds().Max
@@ -158,6 +166,7 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 		return out
 	}
 	out.Target.Scalable, out.TargetUID, out.Replicas = true, l.uid, l.replicas
+	out.WorkloadLabels, out.LabelsUnknown = l.labels, l.labelsUnknown
 	if sizing == nil && l.requests != nil {
 		out.Requests, out.Limits, out.Extended = l.requests, l.limits, l.extended
 	}
@@ -165,6 +174,7 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 }
 
 func (c *Component) unknown(err error) {
+	c.LabelsUnknown = true
 	c.Unknown, c.Target.Message = true, "its workload cannot be looked up now: "+err.Error()
 }
 

@@ -299,7 +299,7 @@ func TestAServiceGetsAPolicyInShadow(t *testing.T) {
 	if o == nil {
 		t.Fatal("there is no policy shop")
 	}
-	if diff := cmp.Diff(map[string]any{"service": "shop", "mode": "Shadow"}, o.Object["spec"]); diff != "" {
+	if diff := cmp.Diff(map[string]any{"service": "shop"}, o.Object["spec"]); diff != "" {
 		t.Errorf("spec (-want +got):\n%s", diff)
 	}
 	if name := cluster.PolicyName("My_Shop"); server.Get("scalingpolicies", "default", name) == nil || !strings.HasPrefix(name, "my-shop-") {

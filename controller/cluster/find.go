@@ -43,7 +43,7 @@ type found struct {
 	template bool
 	instance string // the value of labelInstance
 
-	stated   schemas.Policy // see [Policies.stated]
+	stated   schemas.Policy // see [workloads.stated]
 	triggers triggers
 }
 
@@ -139,7 +139,7 @@ func (w *workloads) find(ctx context.Context, scope Scope) ([]*found, error) {
 		return cmp.Or(a.ref.compare(b.ref), a.id.Compare(b.id))
 	}))
 	for _, f := range out {
-		f.stated = policies.stated(f.id)
+		f.stated = w.stated(ctx, f, policies, scope)
 		f.triggers = w.scalers.triggers(f.ref, f.stated.MetricKind)
 		for _, p := range f.pods {
 			p.Component = f.id

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/self-scaling/self-scaling/internal/defaults"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -21,6 +22,8 @@ type Scope struct {
 	// Namespaces are the namespaces to read. The default is all except those of Kubernetes itself,
 	// whose names begin with kube-.
 	Namespaces []string
+	// Defaults are the settings of components whose policies leave them open.
+	Defaults defaults.List
 }
 
 // leavesAlone reports whether the scope excludes a namespace.

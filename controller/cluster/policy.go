@@ -16,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
@@ -147,28 +146,12 @@ func decodePolicy(o *unstructured.Unstructured) (*v1alpha1.ScalingPolicy, error)
 	return &out, nil
 }
 
-// Policy returns the policy of a component: the operator's settings over
-// [Component.BasePolicy], within the bounds of the user's own autoscaler. If the
-// service has no policy yet, the mode is Shadow. During a pause, it is Off.
+// Policy returns the policy of a component: the operator's settings over the defaults and
+// [Component.BasePolicy], within the bounds of the user's own autoscaler. If nothing
+// names a mode, it is Shadow. During a pause, it is Off.
 func (p Policies) Policy(c *Component) (schemas.Policy, error) {
-	base := c.BasePolicy()
-	policy := p[ServiceKey{c.ID.Namespace, c.ID.Service}]
-	if policy == nil {
-		return base, nil
-	}
-	out, err := policy.Policy(c.ID.Component, base)
-	if err == nil && IsPaused(policy) {
-		out.Mode = schemas.Off
-	}
-	c.limitMode(&out)
-	if user := c.Owner.User; err == nil && user != nil {
-		b := user.Bounds()
-		floor.Confine(&out, b.Min, b.Max)
-		if _, ok := user.LiveTarget(); !ok || user.resets(loan.Target).Contested() { // there is no target to set
-			out.Tuning = ""
-		}
-	}
-	return out, err
+	r, err := p.Resolve(c)
+	return r.Policy, err
 }
 
 // PolicyName returns the name of a service's policy. It is the name of the service if
@@ -187,11 +170,11 @@ func PolicyName(service string) string {
 	return strings.TrimRight(lower[:min(len(lower), 54)], "-") + "-" + hex.EncodeToString(sum[:4])
 }
 
-// EnsurePolicies creates a policy in mode Shadow for every service that has none, adds
+// EnsurePolicies creates a policy without settings for every service that has none, adds
 // it to p and returns the number of new policies. It continues if the API server
 // refuses one, and returns all errors.
 func (c *Client) EnsurePolicies(ctx context.Context, p Policies, components []*Component) (int, error) {
-	made, refused, mode := 0, []error(nil), schemas.Shadow
+	made, refused := 0, []error(nil)
 	for _, component := range components {
 		key := ServiceKey{component.ID.Namespace, component.ID.Service}
 		if p[key] != nil {
@@ -200,7 +183,7 @@ func (c *Client) EnsurePolicies(ctx context.Context, p Policies, components []*C
 		policy := &v1alpha1.ScalingPolicy{
 			TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.Kind},
 			ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: PolicyName(key.Service) + c.PolicySuffix},
-			Spec:       v1alpha1.ScalingPolicySpec{Service: key.Service, Settings: schemas.Settings{Mode: &mode}},
+			Spec:       v1alpha1.ScalingPolicySpec{Service: key.Service},
 		}
 		policy.Annotations = map[string]string{annotationGenerated: policy.Name}
 		object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(policy)
@@ -257,6 +240,9 @@ func (c *Client) SetSpec(ctx context.Context, p *v1alpha1.ScalingPolicy, spec v1
 			TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.Kind},
 			ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name}, Spec: spec,
 		}
+		if isShadow(spec.Mode) {
+			made.Annotations = map[string]string{annotationModeChosen: "true"}
+		}
 		object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(made)
 		if err != nil {
 			return nil, schemas.WithCode(schemas.CodeInternal, err)
@@ -272,11 +258,12 @@ func (c *Client) SetSpec(ctx context.Context, p *v1alpha1.ScalingPolicy, spec v1
 	if err != nil {
 		return nil, err
 	}
-	data, err := json.Marshal(map[string]any{
-		// With the version, the API server refuses a change to a policy that has changed.
-		"metadata": map[string]any{"resourceVersion": p.ResourceVersion},
-		"spec":     change,
-	})
+	// With the version, the API server refuses a change to a policy that has changed.
+	metadata := map[string]any{"resourceVersion": p.ResourceVersion}
+	if isShadow(spec.Mode) && hasGeneratedShadow(p) { // the spec may stay the same
+		metadata["annotations"] = map[string]any{annotationModeChosen: "true"}
+	}
+	data, err := json.Marshal(map[string]any{"metadata": metadata, "spec": change})
 	if err != nil {
 		return nil, schemas.WithCode(schemas.CodeInternal, err)
 	}

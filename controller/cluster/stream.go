@@ -96,17 +96,14 @@ func (c *Client) objects(ctx context.Context, resource schema.GroupVersionResour
 // labelScaledObject is a label of the autoscalers that KEDA creates.
 const labelScaledObject = "scaledobject.keda.sh/name"
 
-// Trim removes the labels and annotations of an object that self-scaling does not
-// read. They may be large.
+// Trim removes the annotations of an object that self-scaling does not read. They may be
+// large. Its labels stay, because a selector may name any of them.
 func Trim(o *unstructured.Unstructured) {
 	annotations := o.GetAnnotations()
 	maps.DeleteFunc(annotations, func(name, _ string) bool {
 		return !strings.HasPrefix(name, "self-scaling.github.io/") && !strings.HasPrefix(name, "autoscaling.keda.sh/")
 	})
 	o.SetAnnotations(annotations)
-	labels := o.GetLabels()
-	maps.DeleteFunc(labels, func(name, _ string) bool { return name != labelScaledObject })
-	o.SetLabels(labels)
 }
 
 // onlyMetadata is the media type of lists whose objects have only metadata.

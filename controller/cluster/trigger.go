@@ -216,13 +216,3 @@ func (all triggers) unknown(name string) string {
 	}
 	return "a replay follows one queue only"
 }
-
-// stated returns what the policy of a component says about its load. One that is not valid says nothing.
-func (p Policies) stated(id schemas.ComponentID) (out schemas.Policy) {
-	if policy := p[ServiceKey{id.Namespace, id.Service}]; policy != nil {
-		base := schemas.DefaultPolicy()
-		base.MaxReplicas = schemas.MaxReplicas
-		out, _ = policy.Policy(id.Component, base)
-	}
-	return out
-}

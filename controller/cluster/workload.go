@@ -77,6 +77,9 @@ type workload struct {
 	limits   schemas.Requests
 	extended map[corev1.ResourceName]float64
 	replicas int32
+
+	labels        map[string]string // of the object itself
+	labelsUnknown bool
 }
 
 // workloads finds the workloads of pods. It caches the answers for one listing.
@@ -128,7 +131,8 @@ func newWorkloads(c *Client, scalers *Autoscalers) *workloads {
 type parent struct {
 	ref     *Ref // the controlling owner, or nil
 	uid     string
-	created int64 // in Unix seconds
+	created int64             // in Unix seconds
+	labels  map[string]string // only of an object that was looked up by itself
 }
 
 var replicaSets = appsv1.SchemeGroupVersion.WithResource("replicasets")
@@ -167,7 +171,7 @@ func (w *workloads) list(ctx context.Context, namespaces []string) error {
 
 func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.LabelSelector, template *corev1.PodTemplateSpec, replicas *int32) {
 	ref := Ref{m.Namespace, "apps/v1", kind, m.Name}
-	out := &workload{ref: ref, uid: string(m.UID), created: m.CreationTimestamp.Time, replicas: 1}
+	out := &workload{ref: ref, uid: string(m.UID), created: m.CreationTimestamp.Time, replicas: 1, labels: m.Labels}
 	out.setTemplate(template)
 	if replicas != nil {
 		out.replicas = *replicas
@@ -256,6 +260,7 @@ func (w *workloads) parent(ctx context.Context, ref Ref, resource string) (*pare
 		return nil, Error("get "+ref.String(), err)
 	default:
 		w.parents[ref] = parentOf(&m.ObjectMeta)
+		w.parents[ref].labels = m.Labels
 	}
 	return w.parents[ref], nil
 }
@@ -322,8 +327,9 @@ func (w *workloads) get(ctx context.Context, ref Ref) (*workload, error) {
 		}
 	}
 	if p, err := w.parent(ctx, ref, kind.resource); err == nil {
-		out.uid = p.uid
+		out.uid, out.labels = p.uid, p.labels
 	}
+	out.labelsUnknown = out.uid == ""
 	w.known[ref.key()] = out
 	return out, nil
 }

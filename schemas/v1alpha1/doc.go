@@ -1,6 +1,6 @@
 // Package v1alpha1 holds the ScalingPolicy. Its spec says what self-scaling may do for
 // the components of one service, and its status says what self-scaling does. The
-// controller creates a policy with the mode Shadow when it finds a new service. From then
+// controller creates a policy without settings when it finds a new service. From then
 // on, the spec belongs to the operator.
 //
 // [CRD] is the CustomResourceDefinition as a cluster takes it.

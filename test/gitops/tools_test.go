@@ -155,7 +155,7 @@ func TestAPersonsPolicyWinsAfterARestore(t *testing.T) {
 	must(client.EnsurePolicies(t.Context(), policies, []*cluster.Component{{ID: schemas.ComponentID{Namespace: key.Namespace, Service: key.Service}}}))
 	backup := must(run("", "kubectl", "get", "scalingpolicy/restored", "--namespace=none", "--output=yaml"))
 	check(t, do(backup, "kubectl", "delete", "--filename=-"))
-	for _, manifest := range []string{backup, strings.NewReplacer("name: restored", "name: restored-git", "Shadow", "Auto").Replace(backup)} {
+	for _, manifest := range []string{backup, strings.NewReplacer("name: restored", "name: restored-git", "service: restored", "service: restored\n  mode: Auto").Replace(backup)} {
 		check(t, do(manifest, "kubectl", "create", "--filename=-"))
 	}
 	policies, _, err := client.Policies(t.Context(), key.Namespace)

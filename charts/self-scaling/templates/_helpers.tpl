@@ -179,6 +179,9 @@ app.kubernetes.io/part-of=self-scaling,app.kubernetes.io/instance={{ include "se
 {{- if and (get $root.Values.discovery "policySuffix") (has $program (list "controller" "api" "standalone")) }}
 - {{ $flag }}policy-suffix={{ $root.Values.discovery.policySuffix }}
 {{- end }}
+{{- if and $root.Values.defaults (has $program (list "collector" "inference" "controller" "api" "standalone")) }}
+- {{ printf "%sdefaults=%s" $flag (include "self-scaling.defaults" $root) | quote }}
+{{- end }}
 {{- if has $program (list "api" "standalone") }}
 {{- include "self-scaling.pageArgs" $root }}
 {{- end }}

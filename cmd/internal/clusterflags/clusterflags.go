@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/internal/defaults"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -20,7 +21,7 @@ type Flags struct {
 	// ReadOnly forbids all writes to autoscalers.
 	ReadOnly bool
 
-	watch, labels, suffix string
+	watch, labels, suffix, defaults string
 }
 
 // Register adds the flags to a set.
@@ -29,6 +30,7 @@ func (f *Flags) Register(set *flag.FlagSet) {
 	set.BoolVar(&f.ReadOnly, "read-only", false, "write to no autoscaler; mode Auto works like Shadow")
 	set.StringVar(&f.Namespace, "namespace", "", "`namespace` of this installation")
 	set.StringVar(&f.watch, "watch-namespaces", "", "`namespaces` whose components are seen, with commas between them (default: all)")
+	set.StringVar(&f.defaults, "defaults", "", "the chart value defaults as `JSON` or YAML: settings for the workloads that each entry selects")
 	set.StringVar(&f.suffix, "policy-suffix", "", "`text` at the end of the name of each ScalingPolicy that is created for a new service, such as -found")
 	set.StringVar(&f.labels, "labels", "", "`presets` of labels by which components are known, with commas between them: aeros, assist-iot, aeros-orchestrator, recommended, or a pair of keys as service-key=component-key (default: the named ones, in this order)")
 }
@@ -52,7 +54,9 @@ func (f *Flags) Scope() (cluster.Scope, error) {
 		}
 		s.Presets = presets
 	}
-	return s, nil
+	var err error
+	s.Defaults, err = defaults.Parse(f.defaults)
+	return s, err
 }
 
 // requestTimeout ends a request that the API server does not answer. It is far

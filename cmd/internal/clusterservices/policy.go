@@ -6,6 +6,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
@@ -14,7 +15,7 @@ func PolicyOf(p *v1alpha1.ScalingPolicy) api.ServicePolicy {
 	out := api.ServicePolicy{
 		ServicePolicy: wire.ServicePolicy{
 			Namespace: p.Namespace, Service: p.Spec.Service,
-			Settings: p.Spec.Settings, Components: map[string]wire.Settings{},
+			Settings: cluster.ServiceSettings(p), Components: map[string]wire.Settings{},
 		},
 		Version: p.ResourceVersion,
 	}

@@ -136,16 +136,18 @@ func (s *Services) Components(ctx context.Context) ([]wire.Component, error) {
 	out := make([]wire.Component, 0, len(components))
 	for _, c := range components {
 		key := cluster.ServiceKey{Namespace: c.ID.Namespace, Service: c.ID.Service}
-		policy, err := policies.Policy(c)
+		resolved, err := policies.Resolve(c)
 		if err == nil {
 			err = problems[key]
 		}
 		if err != nil {
 			// Nothing is known of what is wanted, so that nothing is done.
-			policy = c.BasePolicy()
+			resolved = cluster.Resolved{Policy: c.BasePolicy()}
 		}
+		policy := resolved.Policy
 		shown := component(c, policy, policies[key], err)
 		shown.Paused, shown.Withheld = policies.Paused(c.ID), policies.Withheld(c)
+		describeSettings(&shown, c, &resolved)
 		if shown.AutoscalerMin != nil {
 			shown.AutoscalerAt = read
 		}
@@ -344,7 +346,7 @@ func holds(key cluster.ServiceKey, spec v1alpha1.ScalingPolicySpec, components [
 }
 
 // Discover implements [api.Services]: it reads the workloads now, and makes a policy
-// in mode Shadow for each service that has none.
+// without settings for each service that has none.
 func (s *Services) Discover(ctx context.Context) error {
 	components, err := s.workloads(ctx, 0)
 	if err != nil {

@@ -71,16 +71,18 @@ func Load(ctx context.Context, client *cluster.Client, scope cluster.Scope, prof
 	}
 	for _, component := range components {
 		e := &entry{component: component}
-		e.policy, e.problem = policies.Policy(component)
+		resolved, err := policies.Resolve(component)
+		e.policy, e.profile, e.problem = resolved.Policy, resolved.Profile, err
 		key := cluster.ServiceKey{Namespace: component.ID.Namespace, Service: component.ID.Service}
-		if p := policies[key]; p != nil {
-			e.profile = p.Profile(component.ID.Component)
-			if e.problem == nil && e.profile != "" && !slices.Contains(profiles, e.profile) {
-				e.problem = schemas.Errorf(schemas.CodeInvalidConfig, "%s %s/%s: component %s: profile must be one of %s, but is %q",
-					v1alpha1.Kind, p.Namespace, p.Name, component.ID.Component, strings.Join(profiles, ", "), e.profile)
-			}
-		} else {
+		source := resolved.Sources["profile"]
+		if p := policies[key]; p == nil && problems[key] != nil {
 			e.problem = problems[key]
+		} else if p != nil && p.Profile(component.ID.Component) != "" {
+			source = v1alpha1.Kind + " " + p.Namespace + "/" + p.Name
+		}
+		if e.problem == nil && e.profile != "" && !slices.Contains(profiles, e.profile) {
+			e.problem = schemas.Errorf(schemas.CodeInvalidConfig, "%s: component %s: profile must be one of %s, but is %q",
+				source, component.ID.Component, strings.Join(profiles, ", "), e.profile)
 		}
 		if e.problem != nil {
 			// The intention is unknown, so nothing is written.

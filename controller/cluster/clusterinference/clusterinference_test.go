@@ -55,6 +55,7 @@ type installation struct {
 	store  *artifact.Store
 	// profile is another name for the default profile, as a file of one's own gives it.
 	profile string
+	scope   cluster.Scope
 }
 
 func install(t *testing.T, policy string) *installation {
@@ -108,7 +109,7 @@ func (in *installation) decide(at time.Time, own ...framework.Plugin) error {
 		in.t.Fatal(err)
 	}
 	profile.Name = cmp.Or(in.profile, profile.Name)
-	return clusterinference.New(clusterinference.Options{Client: client, Profile: profile, Named: plugins.Profile, Own: own})(in.t.Context(), in.env("infer-"+at.Format("1504"), at))
+	return clusterinference.New(clusterinference.Options{Client: client, Scope: in.scope, Profile: profile, Named: plugins.Profile, Own: own})(in.t.Context(), in.env("infer-"+at.Format("1504"), at))
 }
 
 // wantFloors compares the minReplicas of the users' autoscalers.

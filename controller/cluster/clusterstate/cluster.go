@@ -219,6 +219,7 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 		out.Problem = "its policy was made just now"
 	default:
 		out.Mode, out.Unscaled, out.Settings = policy.Mode, c.Unscaled(&policy), settings(&policy)
+		out.Defaults = policy.Defaults
 	}
 	return out
 }
@@ -345,7 +346,7 @@ func (cl *Cluster) unwanted(keep func(schemas.ComponentID) bool, read func() wis
 			return floor.Facts{Gone: "the component is gone"}.Reason()
 		}
 		if c == nil { // not discovered yet
-			c, ours = &cluster.Component{ID: id}, false // whether it may keep its autoscaler is unknown
+			c, ours = cluster.Undiscovered(id, cl.opts.Scope), false // whether it may keep its autoscaler is unknown
 		}
 		w := read()
 		facts := floor.Facts{Paused: w.paused || w.policies.Paused(id), Distrusted: !keep(id) && !restored}
@@ -382,6 +383,7 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 			continue
 		}
 		status := Status(p, of[key], now)
+		inheritMode(&status, p)
 		status.Names = names[key]
 		updates = append(updates, update{p, status, differs(&p.Status, &status)})
 	}

@@ -292,7 +292,11 @@ func (e *examination) policies(ctx context.Context) Finding {
 	}
 	count := map[schemas.Mode]int{}
 	for _, p := range all {
-		count[p.Mode()]++
+		mode := p.Mode()
+		if cluster.ServiceSettings(p).Mode == nil && p.Status.Mode != "" { // the controller knows the defaults
+			mode = p.Status.Mode
+		}
+		count[mode]++
 	}
 	f := Finding{check, OK, fmt.Sprintf("%d services: %d in mode Auto, %d in Shadow, %d Off", len(all), count[schemas.Auto], count[schemas.Shadow], count[schemas.Off]), ""}
 	if len(all) > 0 && count[schemas.Auto] == 0 {

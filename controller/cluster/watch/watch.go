@@ -96,7 +96,8 @@ func trim(o *unstructured.Unstructured) *unstructured.Unstructured {
 // sameAutoscaler reports whether two versions of an autoscaler differ at most in their
 // status.
 func sameAutoscaler(a, b *unstructured.Unstructured) bool {
-	return reflect.DeepEqual(a.Object["spec"], b.Object["spec"]) && maps.Equal(a.GetAnnotations(), b.GetAnnotations())
+	return reflect.DeepEqual(a.Object["spec"], b.Object["spec"]) && maps.Equal(a.GetAnnotations(), b.GetAnnotations()) &&
+		maps.Equal(a.GetLabels(), b.GetLabels())
 }
 
 func decode(o *unstructured.Unstructured) policy {

@@ -9,8 +9,10 @@ import (
 // PauseOptions are the flags of selfscale pause and resume.
 type PauseOptions struct {
 	ServerOptions
-	// Service is the name of a service, in Namespace if that is not "". If it is "", all are meant.
+	// Service is the name of a service, in Namespace if that is not "". If it is "", all are meant, or
+	// those with a component that Selector matches.
 	Namespace, Service string
+	Selector           string
 	Paused             bool
 }
 
@@ -19,8 +21,10 @@ func newPause(do *Commands, console Console) *cobra.Command {
 		Use:   "pause [namespace/]service",
 		Short: "Give back everything now, for one service or for all",
 		Long: `pause gives back floors, targets and windows within seconds, whatever the modes are. It changes
-no setting, and lasts until selfscale resume, also over restarts. Usage is still measured.`,
+no setting, and lasts until selfscale resume, also over restarts. Usage is still measured.
+--selector pauses each whole service in which a workload or its autoscaler has these labels.`,
 		Example: `  selfscale pause store/shop
+  selfscale pause --selector team=payments
   selfscale pause --all`,
 	})
 }
@@ -32,6 +36,7 @@ func newResume(do *Commands, console Console) *cobra.Command {
 		Long: `resume ends a pause, so that the modes count again. --all ends the pause of the installation.
 A service that was paused by its name stays paused until it is resumed by its name.`,
 		Example: `  selfscale resume store/shop
+  selfscale resume --selector team=payments
   selfscale resume --all`,
 	})
 }
@@ -40,7 +45,14 @@ func pausing(do *Commands, console Console, paused bool, cmd *cobra.Command) *co
 	o := PauseOptions{Paused: paused}
 	var all bool
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		selects := cmd.Flags().Changed("selector")
 		switch {
+		case selects && (all || len(args) > 0):
+			return usagef(cmd, "%s takes only one of a service, --selector and --all", cmd.Name())
+		case selects:
+			if err := checkSelector(cmd, o.Selector); err != nil {
+				return err
+			}
 		case all && (len(args) > 0 || o.Namespace != ""):
 			return usagef(cmd, "--all means the whole installation, and goes with neither a service nor --namespace")
 		case !all && len(args) != 1:
@@ -60,6 +72,7 @@ func pausing(do *Commands, console Console, paused bool, cmd *cobra.Command) *co
 		return do.Pause(cmd.Context(), o, console)
 	}
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
+	registerSelector(cmd, &o.Selector)
 	cmd.Flags().BoolVar(&all, "all", false, "the whole installation, also services that come later")
 	cmd.Flags().StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the service (default: all, and that of the kubeconfig's context first)")
 	o.register(cmd, do)

@@ -21,6 +21,11 @@ type ManageOptions struct {
 	Namespace string
 	Service   string
 	Component *schemas.ComponentID
+	// All means every service, and Selector the components whose labels match it. Both are limited by Namespace.
+	All      bool
+	Selector string
+	// DryRun only shows what would be changed.
+	DryRun bool
 	// Settings are the settings to change, and Reset the names of those to remove.
 	Settings schemas.Settings
 	Reset    []string
@@ -50,6 +55,9 @@ do not name stay as they are. The modes are
   Auto    forecast, decide and write the floor to the autoscaler
 
 A name is SERVICE, SERVICE/COMPONENT, NAMESPACE/WORKLOAD or NAMESPACE/SERVICE/COMPONENT.
+In its place, --all changes every service, and --selector those whose workloads or autoscalers
+have some labels. If only some components of a service match, only those are changed. What you
+set with manage takes precedence over the chart value defaults, until you --reset it.
 
 --announce adds a floor for a time in which you expect more load than usual. The pods are Ready
 at --start. Without --date or --day, it applies every day.
@@ -60,18 +68,17 @@ learn from. It needs --from and --to.`,
   selfscale manage store/shop/cart --min 2 --max 40 --protection strict
   selfscale manage store/shop/cart --tuning apply
   selfscale manage shop --reset min,max
+  selfscale manage --selector tier=web --mode Auto --dry-run
+  selfscale manage --all --namespace store --reset mode
   selfscale manage shop --announce "Black Friday" --date 2026-11-27 --time-zone Europe/Madrid --times 3
   selfscale manage shop --announce Match --day Friday --start 18:00 --end 23:00 --replicas 20
   selfscale manage shop --withdraw Match
   selfscale manage shop --ignore "load test" --from 2026-03-17T10:00:00Z --to 2026-03-17T13:00:00Z`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if len(args) != 1 {
-				return usagef(cmd, "manage takes one service or component, but was given %d", len(args))
-			}
-			if err := o.check(cmd); err != nil {
+			if err := o.choose(cmd, args); err != nil {
 				return err
 			}
-			if err := o.name(cmd, args[0]); err != nil {
+			if err := o.check(cmd); err != nil {
 				return err
 			}
 			o.Settings = settings
@@ -138,6 +145,9 @@ learn from. It needs --from and --to.`,
 	flags.StringVar(&ignored.From, "from", "", "the `time` when it begins, such as 2026-03-17T10:00:00Z")
 	flags.StringVar(&ignored.To, "to", "", "the `time` when it ends, such as 2026-03-17T14:00:00+01:00")
 	flags.StringVar(&o.Unignore, "unignore", "", "remove the ignored period with this `name`")
+	registerSelector(cmd, &o.Selector)
+	flags.BoolVar(&o.All, "all", false, "every service that exists now, in all namespaces or in --namespace")
+	flags.BoolVar(&o.DryRun, "dry-run", false, "list what would be changed, and change nothing")
 	flags.StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the service (default: all, and that of the kubeconfig's context first)")
 	o.register(cmd, do)
 	completeNames(cmd, do, Components, &o.ServerOptions)
@@ -153,6 +163,22 @@ learn from. It needs --from and --to.`,
 // ChangesLists reports whether an announced floor or an ignored period is added or removed.
 func (o *ManageOptions) ChangesLists() bool {
 	return o.Announce != nil || o.Withdraw != "" || o.Ignore != nil || o.Unignore != ""
+}
+
+// choose reads which services or components are meant.
+func (o *ManageOptions) choose(cmd *cobra.Command, args []string) error {
+	selects := cmd.Flags().Changed("selector")
+	switch {
+	case o.All && selects, (o.All || selects) && len(args) > 0:
+		return usagef(cmd, "manage takes only one of a name, --selector and --all")
+	case selects:
+		return checkSelector(cmd, o.Selector)
+	case o.All:
+		return nil
+	case len(args) != 1:
+		return usagef(cmd, "manage takes one service or component, but was given %d", len(args))
+	}
+	return o.name(cmd, args[0])
 }
 
 // name reads the name of a service or of a component.

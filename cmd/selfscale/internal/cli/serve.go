@@ -40,6 +40,8 @@ type ServeOptions struct {
 	WebhookPort           int
 	// ReadOnly forbids all writes to autoscalers.
 	ReadOnly bool
+	// Defaults is the chart value of that name, as JSON or YAML.
+	Defaults string
 	// Auth is AuthNone or AuthKubernetes.
 	Auth string
 	// Audience is the audience of tokens, or "" for the API server or self-scaling.
@@ -118,6 +120,7 @@ OpenTelemetry.`,
 	o.register(cmd)
 	flags.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", nil, "namespaces of the components (default: all)")
 	flags.StringVar(&o.Labels, "labels", "", "`presets` of labels that name a component: aeros, assist-iot, aeros-orchestrator, recommended, or pairs service-key=component-key (default: all presets)")
+	flags.StringVar(&o.Defaults, "defaults", "", "the chart value defaults as `JSON` or YAML: settings for the workloads that each entry selects")
 	flags.StringVar(&o.PolicySuffix, "policy-suffix", "", "`text` at the end of the name of each ScalingPolicy that is created for a new service, such as -found")
 	flags.BoolVar(&o.ReadOnly, "read-only", false, "write to no autoscaler; mode Auto works like Shadow")
 	flags.StringVar(&o.Webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served (default: none)")
@@ -146,6 +149,8 @@ func (o *ServeOptions) check(cmd *cobra.Command) error {
 		return usagef(cmd, "--calendar and --timezone must not be given with --demo, whose workloads live by the clock of UTC")
 	case o.ReadOnly && (o.Demo || o.Webhook != ""):
 		return usagef(cmd, "--read-only goes with neither --demo, which changes no cluster anyway, nor --webhook, which changes autoscalers")
+	case o.Demo && o.Defaults != "":
+		return usagef(cmd, "--defaults must not be given with --demo, whose workloads have no labels")
 	case o.LogFormat != TextOutput && o.LogFormat != JSONOutput:
 		return usagef(cmd, "--log-format must be text or json, but is %q", o.LogFormat)
 	}

@@ -19,6 +19,14 @@ func Pause(ctx context.Context, o cli.PauseOptions, c cli.Console) error {
 		return err
 	}
 	defer api.Close()
+	if o.Selector != "" {
+		return pauseSelected(ctx, api, o, c)
+	}
+	return pause(ctx, api, o, c)
+}
+
+// pause pauses or resumes one service, or the installation.
+func pause(ctx context.Context, api *Connection, o cli.PauseOptions, c cli.Console) (err error) {
 	s, what := service{o.Namespace, o.Service}, "the installation"
 	if s.name != "" {
 		if s.namespace == "" {

@@ -121,6 +121,9 @@ func Manage(ctx context.Context, o cli.ManageOptions, c cli.Console) error {
 	if mode := o.Settings.Mode; mode != nil && *mode == schemas.Auto {
 		defer api.warnIfReadOnly(ctx, c.Log, o.Namespace)
 	}
+	if o.All || o.Selector != "" {
+		return manageSelected(ctx, api, o, c)
+	}
 	patch, err := patchOf(&o)
 	if err != nil {
 		return err
@@ -151,6 +154,13 @@ func Manage(ctx context.Context, o cli.ManageOptions, c cli.Console) error {
 	case schemas.CodeOf(err) != schemas.CodeNotFound || id.Service == "": // it may exist later
 		return err
 	}
+	return manageComponent(ctx, api, id, o, patch, c)
+}
+
+func manageComponent(ctx context.Context, api *Connection, id wire.ComponentID, o cli.ManageOptions, patch map[string]any, c cli.Console) error {
+	if o.DryRun {
+		return wouldChange(c, o.Output, id, patch)
+	}
 	if o.ChangesLists() {
 		now, err := api.ComponentPolicy(ctx, id)
 		if err != nil {
@@ -171,6 +181,9 @@ func Manage(ctx context.Context, o cli.ManageOptions, c cli.Console) error {
 }
 
 func manageService(ctx context.Context, api *Connection, s service, o cli.ManageOptions, patch map[string]any, c cli.Console) error {
+	if o.DryRun {
+		return wouldChange(c, o.Output, wire.ComponentID{Namespace: s.namespace, Service: s.name}, patch)
+	}
 	if o.ChangesLists() {
 		now, err := api.ServicePolicy(ctx, s.namespace, s.name)
 		if err != nil {
@@ -187,9 +200,12 @@ func manageService(ctx context.Context, api *Connection, s service, o cli.Manage
 	if done, err := cli.WriteAnswer(c.Out, o.Output, p); done {
 		return err
 	}
-	mode, differ := schemas.Shadow, 0
+	var mode schemas.Mode
+	differ := 0
 	if p.Settings.Mode != nil {
 		mode = *p.Settings.Mode
+	} else {
+		mode = inheritedMode(ctx, api, p)
 	}
 	if o.Settings.Mode != nil {
 		differ = differing(p, mode)
@@ -469,7 +485,10 @@ func Explain(ctx context.Context, o cli.ExplainOptions, c cli.Console) error {
 	if done, err := cli.WriteAnswer(c.Out, o.Output, x); done {
 		return err
 	}
-	return tell(c, x, o.Output)
+	if err := tell(c, x, o.Output); err != nil {
+		return err
+	}
+	return tellSettings(c, x, o.Output)
 }
 
 // tell explains a component's newest decision step by step.

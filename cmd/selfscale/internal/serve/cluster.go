@@ -30,6 +30,7 @@ import (
 	"github.com/self-scaling/self-scaling/controller/cluster/usage"
 	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/forecast/train"
+	"github.com/self-scaling/self-scaling/internal/defaults"
 	"github.com/self-scaling/self-scaling/jobs"
 	"github.com/self-scaling/self-scaling/jobs/collector"
 	"github.com/self-scaling/self-scaling/jobs/inference"
@@ -39,6 +40,10 @@ import (
 
 // clusterWorld returns the environment for a Kubernetes cluster.
 func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
+	entries, err := defaults.Parse(o.Defaults)
+	if err != nil {
+		return nil, err
+	}
 	config, namespace, err := cluster.Config(o.Kubeconfig, o.Context)
 	if err != nil {
 		return nil, err
@@ -47,7 +52,7 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 	if err != nil {
 		return nil, err
 	}
-	scope := cluster.Scope{Namespaces: o.WatchNamespaces}
+	scope := cluster.Scope{Namespaces: o.WatchNamespaces, Defaults: entries}
 	if o.Labels != "" {
 		if scope.Presets, err = cluster.ParsePresets(o.Labels); err != nil {
 			return nil, err

@@ -1,0 +1,157 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/self-scaling/self-scaling/api/client"
+	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// selected returns what a selector matches in a namespace, or in all. A service whose components all match is
+// returned once, without the name of a component. An empty selector matches everything.
+func (c *Connection) selected(ctx context.Context, namespace, text string) ([]wire.ComponentID, error) {
+	selector, err := labels.Parse(text)
+	if err != nil {
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "--selector: %w", err)
+	}
+	all, err := take(c.Components(ctx, client.Query{Namespace: namespace, Page: largestPage}), 0)
+	if err != nil {
+		return nil, err
+	}
+	var matches []wire.ComponentID
+	partly, labelled := map[wire.ComponentID]bool{}, false
+	for i := range all.Items {
+		x := &all.Items[i]
+		labelled = labelled || x.Labels != nil
+		if selector.Empty() || x.Labels != nil && selector.Matches(labels.Set(x.Labels)) { // unknown labels match nothing
+			matches = append(matches, x.ID)
+		} else {
+			partly[serviceID(x.ID)] = true
+		}
+	}
+	switch {
+	case len(all.Items) == 0:
+		return nil, schemas.Errorf(schemas.CodeNotFound, "there are no components to change: selfscale services lists those of all namespaces")
+	case len(matches) == 0 && !labelled:
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "this server knows no labels, because it is an earlier release or has no cluster: name a service instead")
+	case len(matches) == 0:
+		return nil, schemas.Errorf(schemas.CodeNotFound, "none of %d components matches %q: selfscale services -o yaml shows their labels", len(all.Items), text)
+	}
+	for i, id := range matches {
+		if !partly[serviceID(id)] {
+			matches[i] = serviceID(id)
+		}
+	}
+	return distinct(matches), nil
+}
+
+func serviceID(id wire.ComponentID) wire.ComponentID {
+	id.Component = ""
+	return id
+}
+
+func distinct(ids []wire.ComponentID) []wire.ComponentID {
+	slices.SortFunc(ids, func(a, b wire.ComponentID) int { return schemas.ComponentID(a).Compare(schemas.ComponentID(b)) })
+	return slices.Compact(ids)
+}
+
+// subject names a component or, without the name of one, a service.
+func subject(id wire.ComponentID) string {
+	if id.Component == "" {
+		return "service " + service{id.Namespace, id.Service}.String()
+	}
+	return "component " + name(id)
+}
+
+// change is a service or a component in the JSON or YAML output of a command that changes several, or only shows what it would.
+type change struct {
+	Namespace string         `json:"namespace,omitempty"`
+	Service   string         `json:"service"`
+	Component string         `json:"component,omitempty"`
+	Patch     map[string]any `json:"patch,omitempty"`
+	Error     string         `json:"error,omitempty"`
+}
+
+// changeEach changes several services or components. One that fails stops no other.
+func changeEach(ctx context.Context, c cli.Console, form string, ids []wire.ComponentID, do func(wire.ComponentID, cli.Console) error) error {
+	each := c
+	if form == cli.JSONOutput || form == cli.YAMLOutput {
+		each.Out = io.Discard
+	}
+	var changes cli.List[change]
+	var failures []error
+	for i, id := range ids {
+		if ctx.Err() != nil {
+			return schemas.Errorf(schemas.CodeUnavailable, "interrupted after %d of %d changes; run the command again for the rest", i, len(ids))
+		}
+		done := change{Namespace: id.Namespace, Service: id.Service, Component: id.Component}
+		if err := do(id, each); err != nil {
+			done.Error = err.Error()
+			failures = append(failures, fmt.Errorf("%s: %w", subject(id), err))
+			fmt.Fprintf(each.Out, "%s is not changed: %s\n", subject(id), err)
+		}
+		changes.Items = append(changes.Items, done)
+	}
+	if _, err := cli.WriteAnswer(c.Out, form, changes); err != nil {
+		return err
+	}
+	if len(failures) > 0 {
+		return fmt.Errorf("%d of %d changes have failed, such as that of %w", len(failures), len(ids), failures[0])
+	}
+	return nil
+}
+
+// manageSelected is selfscale manage with --selector or --all.
+func manageSelected(ctx context.Context, api *Connection, o cli.ManageOptions, c cli.Console) error {
+	ids, err := api.selected(ctx, o.Namespace, o.Selector)
+	if err != nil {
+		return err
+	}
+	return changeEach(ctx, c, o.Output, ids, func(id wire.ComponentID, c cli.Console) error {
+		patch, err := patchOf(&o) // each one adds its own lists to it
+		if err != nil {
+			return err
+		}
+		if id.Component == "" {
+			return manageService(ctx, api, service{id.Namespace, id.Service}, o, patch, c)
+		}
+		return manageComponent(ctx, api, id, o, patch, c)
+	})
+}
+
+// pauseSelected is selfscale pause and selfscale resume with --selector.
+func pauseSelected(ctx context.Context, api *Connection, o cli.PauseOptions, c cli.Console) error {
+	ids, err := api.selected(ctx, o.Namespace, o.Selector)
+	if err != nil {
+		return err
+	}
+	for i, id := range ids {
+		ids[i] = serviceID(id)
+	}
+	return changeEach(ctx, c, o.Output, distinct(ids), func(id wire.ComponentID, c cli.Console) error {
+		one := o
+		one.Namespace, one.Service = id.Namespace, id.Service
+		return pause(ctx, api, one, c)
+	})
+}
+
+// wouldChange is the output of --dry-run for one service or component.
+func wouldChange(c cli.Console, form string, id wire.ComponentID, patch map[string]any) error {
+	if done, err := cli.WriteAnswer(c.Out, form, change{Namespace: id.Namespace, Service: id.Service, Component: id.Component, Patch: patch}); done {
+		return err
+	}
+	text := subject(id) + " would be changed"
+	if data, err := json.Marshal(patch); err == nil && len(patch) > 0 {
+		text += ": " + string(data)
+	}
+	_, err := fmt.Fprintln(c.Out, text, "(dry run)")
+	return err
+}

@@ -1,0 +1,137 @@
+// Package defaults holds the chart value defaults: settings for all workloads that an entry selects.
+package defaults
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/yaml"
+
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Entry has settings for the workloads that it selects. Without namespaces and a selector, it selects all.
+type Entry struct {
+	// Name is optional, and is used in messages.
+	Name       string                `json:"name,omitempty"`
+	Namespaces []string              `json:"namespaces,omitempty"`
+	Selector   *metav1.LabelSelector `json:"selector,omitempty"`
+
+	schemas.Settings `json:",inline"`
+
+	source   string
+	selector labels.Selector
+}
+
+// Source names the entry in messages, as in `defaults[0] (shops)`.
+func (e *Entry) Source() string { return e.source }
+
+// List is an ordered list of entries, as [Parse] returns it. For each setting, the first entry that has it counts.
+type List []*Entry
+
+// Parse reads a list in JSON or YAML. An empty text is an empty list.
+func Parse(text string) (List, error) {
+	data, err := yaml.YAMLToJSONStrict([]byte(text))
+	if err != nil {
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "defaults must be JSON or YAML: %w", err)
+	}
+	var entries []json.RawMessage
+	if json.Unmarshal(data, &entries) != nil {
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "defaults must be a list such as [{namespaces: [shop], mode: Auto}], but is %.60s", data)
+	}
+	var list List
+	for i, raw := range entries {
+		e := &Entry{source: fmt.Sprintf("defaults[%d]", i)}
+		if err := e.read(string(raw)); err != nil {
+			return nil, schemas.Errorf(schemas.CodeInvalidConfig, "%s: %w", e.source, err)
+		}
+		list = append(list, e)
+	}
+	return list, nil
+}
+
+func (e *Entry) read(text string) error {
+	if !strings.HasPrefix(text, "{") {
+		return fmt.Errorf("an entry must be a map such as {namespaces: [shop], mode: Auto}, but is %.60s", text)
+	}
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(e); err != nil {
+		return err
+	}
+	if e.Name != "" {
+		e.source += " (" + e.Name + ")"
+	}
+	e.selector = labels.Everything()
+	if e.Selector != nil {
+		selector, err := metav1.LabelSelectorAsSelector(e.Selector)
+		if err != nil {
+			return fmt.Errorf("selector: %w", err)
+		}
+		e.selector = selector
+	}
+	return e.validate()
+}
+
+func (e *Entry) validate() error {
+	if e.Namespaces != nil && len(e.Namespaces) == 0 {
+		return errors.New("namespaces must not be empty; leave it out to select all namespaces")
+	}
+	for _, namespace := range e.Namespaces {
+		if len(validation.IsDNS1123Label(namespace)) > 0 {
+			return fmt.Errorf("namespaces must be names of namespaces, without wildcards, but one is %.64q", namespace)
+		}
+	}
+	var problems []error
+	e.Check(func(name, message string) { problems = append(problems, fmt.Errorf("%s: %s", name, message)) })
+	switch {
+	case len(problems) > 0:
+		return problems[0]
+	case e.MinReplicas != nil && e.MaxReplicas != nil && *e.MinReplicas > *e.MaxReplicas:
+		return fmt.Errorf("minReplicas must not be above maxReplicas, which is %d, but is %d", *e.MaxReplicas, *e.MinReplicas)
+	}
+	return nil
+}
+
+// In returns the entries that can select workloads of a namespace.
+func (l List) In(namespace string) List {
+	return l.where(func(e *Entry) bool { return len(e.Namespaces) == 0 || slices.Contains(e.Namespaces, namespace) })
+}
+
+// Matching returns the entries whose selectors match the labels.
+func (l List) Matching(set map[string]string) List {
+	return l.where(func(e *Entry) bool { return e.selector.Matches(labels.Set(set)) })
+}
+
+// NeedsLabels reports whether an entry has a selector.
+func (l List) NeedsLabels() bool {
+	return slices.ContainsFunc(l, func(e *Entry) bool { return !e.selector.Empty() })
+}
+
+func (l List) where(keep func(*Entry) bool) List {
+	var out List
+	for _, e := range l {
+		if keep(e) {
+			out = append(out, e)
+		}
+	}
+	return out
+}
+
+// Digest returns a short text that changes with the entries. It is empty if there are none.
+func (l List) Digest() string {
+	if len(l) == 0 {
+		return ""
+	}
+	data, _ := json.Marshal(l) // it was JSON before
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:4])
+}

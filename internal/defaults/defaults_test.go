@@ -1,0 +1,65 @@
+package defaults_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/self-scaling/self-scaling/internal/defaults"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+func parse(t *testing.T, text string) defaults.List {
+	t.Helper()
+	list, err := defaults.Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list
+}
+
+func TestABadEntryIsNamedWithItsCause(t *testing.T) {
+	for text, want := range map[string]string{
+		"{mode: Auto}":                       "defaults must be a list",
+		"[":                                  "defaults must be JSON or YAML",
+		"[null]":                             "defaults[0]: an entry must be a map",
+		"[{}, {mod: Auto}]":                  `defaults[1]: json: unknown field "mod"`,
+		"[{name: web, mode: auto}]":          "defaults[0] (web): mode: must be Off, Shadow or Auto",
+		"[{namespaces: []}]":                 "namespaces must not be empty",
+		"[{namespaces: ['team-*']}]":         "without wildcards",
+		"[{minReplicas: 5, maxReplicas: 2}]": "minReplicas must not be above maxReplicas",
+		"[{selector: {matchExpressions: [{key: a, operator: In}]}}]": "defaults[0]: selector:",
+	} {
+		if _, err := defaults.Parse(text); schemas.CodeOf(err) != schemas.CodeInvalidConfig || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: the error is %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestTheChartsEscapesAreRead(t *testing.T) {
+	e := parse(t, `[{"load":"x\u007b\u007b\u0024(A)","mode":false}]`)[0]
+	if *e.Load != "x{{$(A)" || *e.Mode != schemas.Off {
+		t.Errorf("the load is %q and the mode %s", *e.Load, *e.Mode)
+	}
+}
+
+func TestTheFirstEntryWithASettingCounts(t *testing.T) {
+	list := parse(t, "[{namespaces: [bank], mode: Shadow}, {name: web, selector: {matchLabels: {tier: web}}, mode: Auto, budget: 30}, {budget: 10}]")
+	for _, tt := range []struct{ namespace, tier, mode, budget string }{
+		{"bank", "web", "defaults[0]", "defaults[1] (web)"},
+		{"shop", "web", "defaults[1] (web)", "defaults[1] (web)"},
+		{"shop", "db", "", "defaults[2]"},
+	} {
+		var m defaults.Merged
+		m.AddEntries(list.In(tt.namespace).Matching(map[string]string{"tier": tt.tier}))
+		if m.Sources["mode"] != tt.mode || m.Sources["budget"] != tt.budget {
+			t.Errorf("%+v: the sources are %v", tt, m.Sources)
+		}
+	}
+}
+
+func TestTheDigestChangesOnlyWithTheEntries(t *testing.T) {
+	digest := func(text string) string { return parse(t, text).In("shop").Digest() }
+	if digest("") != "" || digest("[{budget: 10}]") == digest("[{budget: 20}]") || digest("[{budget: 10}]") != digest("[{namespaces: [bank]}, {budget: 10}]") {
+		t.Error("the digest must be empty without entries, and depend on exactly those of the namespace")
+	}
+}
