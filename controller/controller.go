@@ -31,6 +31,8 @@
 //	             is due         schedule, see [Training], and an inference soon after a
 //	                            component was switched on or changed, and the review of a day
 //	admission    every minute   proves the webhook by a dry run
+//	promotion    every minute   judges the results of mode Shadow, and switches to Auto where
+//	                            the defaults ask for that, see package promotion
 //	sweep        by schedule    deletes old data from the store, see [Retention]
 //
 // # Restarts
@@ -192,6 +194,10 @@ func New(c Config) (*Controller, error) {
 	}
 	if c.Usage != nil {
 		x.tasks = append(x.tasks, x.task("live", x.live))
+	}
+	if cluster, ok := c.Cluster.(promoter); ok {
+		p := &promotions{Controller: x, cluster: cluster}
+		x.tasks = append(x.tasks, &task{name: "promotion", every: time.Minute, timeout: promotionTimeout, turn: p.turn})
 	}
 	if c.Retention != nil {
 		if err := c.Retention.Validate(); err != nil {

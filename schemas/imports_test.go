@@ -74,9 +74,10 @@ var ours = map[string][]string{
 	"autoscaler/live":              {"schemas", "autoscaler/internal/timetable", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
 	"autoscaler/tuning":            {"schemas", "internal/startup", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
-	"internal/startup":  {"schemas"},
-	"internal/floor":    {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
-	"internal/defaults": {"schemas"},
+	"internal/startup":   {"schemas"},
+	"internal/floor":     {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
+	"internal/defaults":  {"schemas"},
+	"internal/promotion": {"schemas", "autoscaler/tuning", "store/artifact", "store/daily"},
 
 	// Steps never import each other: they meet in the store.
 	"jobs":           {"schemas", "workflows", "store/artifact"},
@@ -87,7 +88,7 @@ var ours = map[string][]string{
 	"jobs/inference": {"schemas", "store/...", "jobs", "autoscaler/balance", "autoscaler/framework/...", "autoscaler/tuning"},
 
 	// The loop, over interfaces: no client of a cluster.
-	"controller":              {"schemas", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
+	"controller":              {"schemas", "internal/promotion", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
 	"controller/schedule":     {"schemas"},                                                       // arithmetic only
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// What was forecast against what came, read from the store.
@@ -100,7 +101,7 @@ var ours = map[string][]string{
 	// The removal knows the pipelines, to find their runs.
 	"controller/cluster/uninstall": {"schemas", "schemas/v1alpha1", "workflows", "controller/cluster/..."},
 	// The loop's view of a cluster.
-	"controller/cluster/clusterstate": {"schemas", "internal/floor", "schemas/v1alpha1", "controller", "controller/cluster/..."},
+	"controller/cluster/clusterstate": {"schemas", "internal/promotion", "internal/floor", "schemas/v1alpha1", "controller", "controller/cluster/..."},
 	// The inference step on a cluster.
 	"controller/cluster/clusterinference": {"schemas", "internal/defaults", "store/...", "autoscaler/...", "jobs", "jobs/inference", "controller/cluster/..."},
 

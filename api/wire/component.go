@@ -26,9 +26,10 @@ type Component struct {
 	Withheld      string `json:"withheld,omitempty" doc:"Why its mode is Shadow although Auto is set, and what to change; absent unless the installation is read-only"`
 	Profile       string `json:"profile,omitempty" doc:"The set of plugins that decides for the component; absent if it is the installation's"`
 
-	Labels   map[string]string `json:"labels,omitzero" required:"false" doc:"What a selector is matched against: the labels of the workload, with those of its autoscaler over them. Absent if they are unknown"`
-	Sources  map[string]string `json:"sources,omitempty" doc:"Where each setting comes from, by its name: a ScalingPolicy, an entry of the defaults, the autoscaler or a measurement. Other settings have their built-in defaults"`
-	ModeNote string            `json:"modeNote,omitempty" doc:"Why the mode is not the one that the defaults ask for, if it is unclear whether a person has chosen it"`
+	Labels    map[string]string `json:"labels,omitzero" required:"false" doc:"What a selector is matched against: the labels of the workload, with those of its autoscaler over them. Absent if they are unknown"`
+	Sources   map[string]string `json:"sources,omitempty" doc:"Where each setting comes from, by its name: a ScalingPolicy, an entry of the defaults, the autoscaler or a measurement. Other settings have their built-in defaults"`
+	ModeNote  string            `json:"modeNote,omitempty" doc:"Why the mode is not the one that the defaults ask for, if it is unclear whether a person has chosen it"`
+	Promotion *Promotion        `json:"promotion,omitempty" doc:"Whether its results in mode Shadow justify mode Auto; absent if it is not judged. In mode Auto, it is present only after a promotion"`
 
 	Target          *Target            `json:"target,omitempty" doc:"The workload of the component; absent if it is unknown"`
 	Autoscaler      string             `json:"autoscaler,omitempty" doc:"The autoscaler whose floor self-scaling sets" example:"HorizontalPodAutoscaler/web"`
@@ -55,6 +56,12 @@ type Component struct {
 	Error    *float64 `json:"error,omitempty" doc:"The mean absolute error of the forecasts, divided by that of repeating the day before. Of several resources, the highest counts. Absent if it is unknown"`
 	Saved    *float64 `json:"savedHours,omitempty" doc:"The replica-hours of the last day that self-scaling has saved. Below 0, it has spent them. Absent if they are unknown"`
 	Stale
+}
+
+// Promotion says whether a component is ready for mode Auto.
+type Promotion struct {
+	Ready   bool   `json:"ready" doc:"Whether its floors would have paid, within its budget"`
+	Message string `json:"message" doc:"The evidence, or what is missing"`
 }
 
 // NextFloor is the next time at which an announced floor holds.

@@ -30,7 +30,7 @@ func (c *Component) Labels() map[string]string {
 
 // Undiscovered returns a component of which only the name is known.
 func Undiscovered(id schemas.ComponentID, scope Scope) *Component {
-	return &Component{ID: id, LabelsUnknown: true, ReadOnly: scope.ReadOnly, Defaults: scope.Defaults.In(id.Namespace)}
+	return &Component{ID: id, LabelsUnknown: true, Defaults: scope.Defaults.In(id.Namespace)}
 }
 
 // stated returns what the policy and the defaults of a workload say about its load. Settings that are not valid
@@ -62,6 +62,9 @@ type Resolved struct {
 	Sources map[string]string
 	// Entries are the entries of the defaults that select the component.
 	Entries defaults.List
+	// Promoting is the entry that takes the component from mode Shadow to Auto by its results, or has done so. It is
+	// nil if there is none, or if the policy has a mode.
+	Promoting *defaults.Entry
 	// Note says why the mode is not the one that the defaults ask for, if that needs an explanation.
 	Note string
 }
@@ -134,10 +137,15 @@ func resolve(id schemas.ComponentID, policy *v1alpha1.ScalingPolicy, entries def
 	case own.MaxReplicas == nil && m.Settings.MaxReplicas != nil:
 		r.Policy.MaxReplicas = max(r.Policy.MinReplicas, r.Policy.MaxReplicas)
 	}
-	var inherited defaults.Merged
-	inherited.AddEntries(entries)
-	if mode := inherited.Settings.Mode; mode != nil && *mode != r.Policy.Mode {
-		r.Note = ambiguousShadow(policy, &r, inherited.Sources["mode"])
+	switch e := entries.ForMode(); {
+	case e == nil:
+	case own.Mode == nil && e.PromoteAfter != "":
+		r.Promoting = e
+		if Promotion(policy, id.Component) != "" {
+			r.Policy.Mode, r.Sources["mode"] = schemas.Auto, "a promotion by "+e.Source()
+		}
+	case *e.Mode != r.Policy.Mode || e.PromoteAfter != "":
+		r.Note = ambiguousShadow(policy, &r, e.Source())
 	}
 	if err := r.Policy.Validate(); err != nil {
 		source := "the defaults for " + id.Namespace + "/" + id.Service

@@ -101,7 +101,7 @@ const labelScaledObject = "scaledobject.keda.sh/name"
 func Trim(o *unstructured.Unstructured) {
 	annotations := o.GetAnnotations()
 	maps.DeleteFunc(annotations, func(name, _ string) bool {
-		return !strings.HasPrefix(name, "self-scaling.github.io/") && !strings.HasPrefix(name, "autoscaling.keda.sh/")
+		return !strings.HasPrefix(name, "self-scaling.github.io/") && !strings.HasPrefix(name, promotedPrefix) && !strings.HasPrefix(name, "autoscaling.keda.sh/")
 	})
 	o.SetAnnotations(annotations)
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,6 +27,9 @@ type Entry struct {
 	Selector   *metav1.LabelSelector `json:"selector,omitempty"`
 
 	schemas.Settings `json:",inline"`
+	// PromoteAfter is the time for which the results of mode Shadow must have paid before the mode becomes Auto, such as 7d.
+	// An entry that has it has the mode Shadow.
+	PromoteAfter string `json:"promoteAfter,omitempty"`
 
 	source   string
 	selector labels.Selector
@@ -33,6 +37,19 @@ type Entry struct {
 
 // Source names the entry in messages, as in `defaults[0] (shops)`.
 func (e *Entry) Source() string { return e.source }
+
+// maxPromotionDays limits the days whose results the controller keeps in memory.
+const maxPromotionDays = 28
+
+// PromotionDays returns the days of PromoteAfter, or 0.
+func (e *Entry) PromotionDays() int {
+	number, ok := strings.CutSuffix(e.PromoteAfter, "d")
+	days, err := strconv.Atoi(number)
+	if !ok || err != nil {
+		return 0
+	}
+	return days
+}
 
 // List is an ordered list of entries, as [Parse] returns it. For each setting, the first entry that has it counts.
 type List []*Entry
@@ -78,6 +95,10 @@ func (e *Entry) read(text string) error {
 		}
 		e.selector = selector
 	}
+	if e.PromoteAfter != "" && e.Mode == nil {
+		shadow := schemas.Shadow
+		e.Mode = &shadow
+	}
 	return e.validate()
 }
 
@@ -97,6 +118,10 @@ func (e *Entry) validate() error {
 		return problems[0]
 	case e.MinReplicas != nil && e.MaxReplicas != nil && *e.MinReplicas > *e.MaxReplicas:
 		return fmt.Errorf("minReplicas must not be above maxReplicas, which is %d, but is %d", *e.MaxReplicas, *e.MinReplicas)
+	case e.PromoteAfter != "" && (e.PromotionDays() < 1 || e.PromotionDays() > maxPromotionDays):
+		return fmt.Errorf("promoteAfter must be whole days from 1d to %dd, but is %.40q", maxPromotionDays, e.PromoteAfter)
+	case e.PromoteAfter != "" && *e.Mode != schemas.Shadow:
+		return fmt.Errorf("promoteAfter begins in mode Shadow, but the mode is %s; remove one of them", *e.Mode)
 	}
 	return nil
 }
@@ -109,6 +134,14 @@ func (l List) In(namespace string) List {
 // Matching returns the entries whose selectors match the labels.
 func (l List) Matching(set map[string]string) List {
 	return l.where(func(e *Entry) bool { return e.selector.Matches(labels.Set(set)) })
+}
+
+// ForMode returns the first entry that has a mode, or nil.
+func (l List) ForMode() *Entry {
+	if i := slices.IndexFunc(l, func(e *Entry) bool { return e.Mode != nil }); i >= 0 {
+		return l[i]
+	}
+	return nil
 }
 
 // NeedsLabels reports whether an entry has a selector.

@@ -21,6 +21,8 @@ func TestABadEntryIsNamedWithItsCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"{mode: Auto}":                       "defaults must be a list",
 		"[":                                  "defaults must be JSON or YAML",
+		"[{promoteAfter: 12h}]":              "promoteAfter must be whole days from 1d to 28d",
+		"[{promoteAfter: 7d, mode: Auto}]":   "promoteAfter begins in mode Shadow",
 		"[null]":                             "defaults[0]: an entry must be a map",
 		"[{}, {mod: Auto}]":                  `defaults[1]: json: unknown field "mod"`,
 		"[{name: web, mode: auto}]":          "defaults[0] (web): mode: must be Off, Shadow or Auto",

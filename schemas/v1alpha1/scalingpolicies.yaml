@@ -522,6 +522,8 @@ spec:
                     liveMessage: {type: string, description: 'The reading that asks for the floor, if that is a live floor in mode Shadow.'}
                     warning: {type: string, description: 'Present if the forecast of the next day needs more than maxReplicas.'}
                     budget: {type: string, description: 'Present while the budget limits the floors. It says what a larger budget would buy.'}
+                    readyForAuto: {type: boolean, description: 'True if the results of mode Shadow justify mode Auto.'}
+                    promotion: {type: string, description: 'In mode Shadow, the evidence for mode Auto, or what is missing.'}
                     advice: {type: string, description: 'Another target of the autoscaler that would be better, as a replay of the last week shows.'}
                     nextFloor: {type: string, description: 'The next floor that is announced, such as 20 at Fri 18:00.'}
                     lastForecast: {type: string, format: date-time}

@@ -116,6 +116,10 @@ type ComponentStatus struct {
 	Warning string `json:"warning,omitempty"`
 	// Budget says that the budget limits the floors, and what a larger one would buy.
 	Budget string `json:"budget,omitempty"`
+	// ReadyForAuto says that the results of mode Shadow justify mode Auto. Promotion has the evidence, or says
+	// what is missing.
+	ReadyForAuto bool   `json:"readyForAuto,omitempty"`
+	Promotion    string `json:"promotion,omitempty"`
 	// Advice says that another target of the autoscaler would be better.
 	Advice string `json:"advice,omitempty"`
 	// NextFloor is the next floor that is announced, as in "20 at Fri 18:00".

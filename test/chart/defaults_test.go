@@ -42,6 +42,8 @@ func TestHelmRefusesABadEntryOfTheDefaults(t *testing.T) {
 		"{mode: auto}":                     "mode",
 		"{namespaces: []}":                 "namespaces",
 		"{namespaces: [bank]}":             "defaults[1]: the namespace bank is not watched",
+		"{promoteAfter: 12h}":              "promoteAfter",
+		"{promoteAfter: 7d, mode: Auto}":   "defaults[1]: promoteAfter begins in mode Shadow",
 		"{hold: 25h}":                      "defaults[1]: hold must be from 0s to 24h",
 		"{minReplicas: 5, maxReplicas: 2}": "defaults[1]: minReplicas must not be above maxReplicas",
 		"{announced: [{name: sale}]}":      "must have either minReplicas or times",

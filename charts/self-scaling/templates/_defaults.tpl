@@ -26,6 +26,9 @@ the selector's expression for {{ .key }} must have values with In and NotIn, and
 {{- if and $e.maxReplicas (gt (int $e.minReplicas) (int $e.maxReplicas)) }}
 minReplicas must not be above maxReplicas, which is {{ $e.maxReplicas }}, but is {{ $e.minReplicas }}
 {{- end }}
+{{- if and $e.promoteAfter (hasKey $e "mode") (ne (toString $e.mode) "Shadow") }}
+promoteAfter begins in mode Shadow, but the entry has another mode; remove one of them
+{{- end }}
 {{- range $name, $duration := pick $e "leadTime" "hold" "maxWait" }}
 {{- $start := toDate "2006" "2000" }}
 {{- if gt (sub (dateModify $duration $start | unixEpoch | atoi) (unixEpoch $start | atoi)) 86400 }}

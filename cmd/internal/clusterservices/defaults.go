@@ -6,6 +6,8 @@ import (
 
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
 // describeSettings adds what selects a component, and where its settings come from.
@@ -33,4 +35,20 @@ func describeSettings(out *wire.Component, c *cluster.Component, r *cluster.Reso
 	}
 	maps.DeleteFunc(sources, func(_, source string) bool { return source == "" })
 	out.Sources = sources
+}
+
+// promotionOf returns the controller's verdict on a component in mode Shadow, or the evidence on which it was promoted.
+func promotionOf(component string, p *v1alpha1.ScalingPolicy, r *cluster.Resolved) *wire.Promotion {
+	if r.Policy.Mode == schemas.Auto && r.Promoting != nil {
+		return &wire.Promotion{Ready: true, Message: cluster.Promotion(p, component)}
+	}
+	if r.Policy.Mode != schemas.Shadow || p == nil {
+		return nil
+	}
+	for i := range p.Status.Components {
+		if s := &p.Status.Components[i]; s.Name == component && s.Promotion != "" {
+			return &wire.Promotion{Ready: s.ReadyForAuto, Message: s.Promotion}
+		}
+	}
+	return nil
 }

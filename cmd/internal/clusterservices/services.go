@@ -148,6 +148,7 @@ func (s *Services) Components(ctx context.Context) ([]wire.Component, error) {
 		shown := component(c, policy, policies[key], err)
 		shown.Paused, shown.Withheld = policies.Paused(c.ID), policies.Withheld(c)
 		describeSettings(&shown, c, &resolved)
+		shown.Promotion = promotionOf(c.ID.Component, policies[key], &resolved)
 		if shown.AutoscalerMin != nil {
 			shown.AutoscalerAt = read
 		}

@@ -316,3 +316,14 @@ func TestTheFloorOfOneComponentIsReadAnew(t *testing.T) {
 		t.Errorf("the live floor of mode Shadow (-want +got):\n%s", diff)
 	}
 }
+
+func TestAComponentInShadowHasTheControllersVerdict(t *testing.T) {
+	_, s, _ := open(t, workload("shop", "web"), policies+"status: {components: [{name: web, readyForAuto: true, promotion: It pays.}]}")
+	all, err := s.Components(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(&wire.Promotion{Ready: true, Message: "It pays."}, all[0].Promotion); diff != "" {
+		t.Errorf("the promotion (-want +got):\n%s", diff)
+	}
+}

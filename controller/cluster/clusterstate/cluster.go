@@ -59,8 +59,9 @@ type Cluster struct {
 	policies cluster.Policies
 	found    map[schemas.ComponentID]*cluster.Component
 	// recorded are the components that the autoscalers named when found was made.
-	recorded map[string]bool
-	ensured  error // why a service has no policy
+	recorded   map[string]bool
+	ensured    error // why a service has no policy
+	promotions promotions
 	// unreadable are the policies that are already in the log, by namespace and name.
 	unreadable map[string]bool
 }
@@ -151,6 +152,7 @@ func (cl *Cluster) Discover(ctx context.Context) ([]controller.Component, error)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	cl.findTrials(found, policies)
 	cl.mu.Lock()
 	cl.recorded = map[string]bool{}
 	for _, a := range scalers.All() {
@@ -384,6 +386,7 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 		}
 		status := Status(p, of[key], now)
 		inheritMode(&status, p)
+		cl.addVerdicts(&status, p)
 		status.Names = names[key]
 		updates = append(updates, update{p, status, differs(&p.Status, &status)})
 	}

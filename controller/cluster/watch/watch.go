@@ -106,7 +106,7 @@ func decode(o *unstructured.Unstructured) policy {
 }
 
 func samePolicy(a, b policy) bool {
-	return a.err == nil && b.err == nil && reflect.DeepEqual(a.policy.Spec, b.policy.Spec) && cluster.IsPaused(a.policy) == cluster.IsPaused(b.policy)
+	return a.err == nil && b.err == nil && reflect.DeepEqual(a.policy.Spec, b.policy.Spec) && maps.Equal(a.policy.Annotations, b.policy.Annotations)
 }
 
 // Run updates the copy until ctx ends. It may then be called again, and lists everything

@@ -21,6 +21,7 @@ const shows = [
   {value: 'Shadow', label: 'Shadow'},
   {value: 'Off', label: 'Off'},
   {value: 'raised', label: 'Raised', title: 'The floor is above your own minReplicas now'},
+  {value: 'promotion', label: 'Readiness', title: 'Which components in Shadow are ready for Auto, and why the others are not'},
   {value: 'attention', label: 'Attention', title: 'No decision could be made as it should'},
 ];
 
@@ -44,7 +45,7 @@ export function Components() {
   const [namespace, service] = chosen.service.split('/');
   const rows = useRows({
     search: search.trim(), sort: chosen.sort, namespace, service,
-    mode: ['Auto', 'Shadow', 'Off'].includes(show) ? show : '', state: ['raised', 'attention'].includes(show) ? show : '',
+    mode: ['Auto', 'Shadow', 'Off'].includes(show) ? show : show === 'promotion' ? 'Shadow' : '', state: ['raised', 'attention'].includes(show) ? show : '',
   });
   const narrowed = search.trim() !== '' || show !== 'all' || chosen.service !== '';
   const none = rows.total === 0 && !narrowed;
@@ -63,7 +64,7 @@ export function Components() {
       : none ? html`<${Empty} title="No components yet">A component appears once a workload carries the labels that the installation looks for.
           It starts in Shadow: it is forecast and decided for, and nothing is written.<//>`
         : rows.total === 0 ? html`<${Empty} title="Nothing matches">No component ${search.trim() ? `has “${search.trim()}” in its name` : 'is like that'}. <a href="#/components">Show all</a><//>`
-          : html`<${List} rows=${rows} sort=${chosen.sort} faults=${show === 'attention'} />`}`;
+          : html`<${List} rows=${rows} sort=${chosen.sort} remark=${Object.hasOwn(remarks, show) ? remarks[show] : undefined} />`}`;
 }
 
 // Counts says how many components there are and how many of them are listed.
@@ -126,8 +127,13 @@ function useRows(parameters) {
 const few = 100;
 const beyond = 8;
 
-// faults says that the list tells what is wrong with each component in place of its numbers.
-function List({rows, sort, faults}) {
+// remarks are what some lists say about each component in place of its numbers.
+const remarks = {
+  attention: {title: 'What is wrong', of: words.fault},
+  promotion: {title: 'Ready for Auto?', of: ({promotion: p}) => (p ? `${p.ready ? 'Yes' : 'No'}. ${p.message}` : 'Not known. The controller has not judged it.')},
+};
+
+function List({rows, sort, remark}) {
   const body = useRef();
   const [height, setHeight] = useState(0);
   const [[from, to], see] = useState([0, Math.min(rows.total, 40)]);
@@ -157,18 +163,18 @@ function List({rows, sort, faults}) {
   }, [total, height, rows.base]);
   useEffect(() => rows.show(from, Math.min(to, total)), [from, to, total, rows.base]);
   // A row that has not changed is not drawn anew.
-  const drawn = useMemo(() => new WeakMap(), [sort, faults]);
+  const drawn = useMemo(() => new WeakMap(), [sort, remark]);
   const row = i => {
     const c = rows.at(i);
     if (!c) return html`<tr class="row" key=${`place ${i}`} aria-rowindex=${i + 2}><td colspan="6"><span class="bone" /></td></tr>`;
-    if (!drawn.has(c)) drawn.set(c, html`<${Row} key=${c.key} c=${c} place=${i} sort=${sort} faults=${faults} changed=${rows.refresh} />`);
+    if (!drawn.has(c)) drawn.set(c, html`<${Row} key=${c.key} c=${c} place=${i} sort=${sort} remark=${remark} changed=${rows.refresh} />`);
     return drawn.get(c);
   };
   const shown = [];
   for (let i = from; i < Math.min(to, total); i++) shown.push(row(i));
-  return html`<div class="card flush"><table class=${`list components ${faults ? 'faults' : ''}`} aria-rowcount=${total + 1}>
+  return html`<div class="card flush"><table class=${`list components ${remark ? 'faults' : ''}`} aria-rowcount=${total + 1}>
     <thead><tr>
-      <th scope="col">Component</th><th scope="col">Mode</th>${faults ? html`<th scope="col" colspan="4">What is wrong</th>` : html`<th scope="col">CPU, last day + 6 h</th><th scope="col">Replicas</th>
+      <th scope="col">Component</th><th scope="col">Mode</th>${remark ? html`<th scope="col" colspan="4">${remark.title}</th>` : html`<th scope="col">CPU, last day + 6 h</th><th scope="col">Replicas</th>
       <th scope="col">${extras[sort].title}</th><th scope="col">Newest decision</th>`}
     </tr></thead>
     <tbody ref=${body}>
@@ -197,13 +203,13 @@ function Rise({rise: r}) {
 
 const serviceOf = id => `${id.namespace || '-'}/${id.service}`;
 
-function Row({c, place, sort, faults, changed}) {
+function Row({c, place, sort, remark, changed}) {
   const d = c.decision;
-  const fault = faults && words.fault(c);
+  const text = remark?.of(c);
   return html`<tr class="row" aria-rowindex=${place + 2}>
     <th scope="row"><a href=${model.hash(c.id)}>${c.id.component}</a><a class="sub" href=${address.write('components', {service: serviceOf(c.id)})} title="Show this service">${c.id.namespace ? `${c.id.namespace} / ` : ''}${c.id.service}</a></th>
     <td class="wide"><${ModeSwitch} components=${[c]} name=${c.key} changed=${changed} small /></td>
-    ${faults ? html`<td class="wide fault" colspan="4"><span title=${fault}>${fault}</span></td>` : html`
+    ${remark ? html`<td class="wide fault" colspan="4"><span title=${text}>${text}</span></td>` : html`
     <td data-label="CPU"><${Usage} c=${c} /></td>
     <td data-label="Replicas"><${Replicas} c=${c} /></td>
     <td data-label=${extras[sort].title}>${extras[sort].of(c)}</td>

@@ -148,6 +148,8 @@ type ServicesOptions struct {
 	Mode      string
 	Namespace string
 	Watch     bool
+	// Promotion lists the components in mode Shadow, with whether they are ready for mode Auto.
+	Promotion bool
 }
 
 // StartOptions are the flags of selfscale train and selfscale infer.
@@ -206,6 +208,7 @@ func newServices(do *Commands, console Console) *cobra.Command {
 		Short: "List components with their modes, floors and reasons",
 		Example: `  selfscale services
   selfscale services --namespace store --watch
+  selfscale services --promotion
   selfscale services --mode Shadow -o json`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -219,6 +222,9 @@ func newServices(do *Commands, console Console) *cobra.Command {
 				}
 				o.Mode = string(mode)
 			}
+			if o.Promotion && o.Mode != "" && o.Mode != string(schemas.Shadow) {
+				return usagef(cmd, "--promotion lists the components in mode Shadow, but --mode is %s", o.Mode)
+			}
 			return do.Services(cmd.Context(), o, console)
 		},
 	}
@@ -226,6 +232,7 @@ func newServices(do *Commands, console Console) *cobra.Command {
 	flags.SortFlags = false
 	flags.StringVar(&o.Mode, "mode", "", "only components in this mode: Off, Shadow or Auto")
 	complete(cmd, "mode", modes...)
+	flags.BoolVar(&o.Promotion, "promotion", false, "list which components in mode Shadow are ready for Auto, and why the others are not")
 	flags.StringVarP(&o.Namespace, "namespace", "n", "", "only components of this namespace")
 	completeBy(cmd, "namespace", completions(do, Namespaced, &o.ServerOptions))
 	registerWatch(cmd, &o.Watch)

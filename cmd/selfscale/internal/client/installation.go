@@ -46,13 +46,17 @@ func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
 		return err
 	}
 	defer api.Close()
+	table, none := tableOfComponents, "There are no components: `selfscale doctor` says what is looked for."
+	if o.Promotion {
+		o.Mode, table, none = string(schemas.Shadow), tableOfPromotions, "No component is in mode Shadow."
+	}
 	look := func() (cli.List[wire.Component], error) {
 		return take(api.Components(ctx, client.Query{Mode: o.Mode, Namespace: o.Namespace, Page: largestPage}), 0)
 	}
 	if o.Watch {
 		return watch(ctx, c, o.Output, func() (*cli.Table, error) {
 			all, err := look()
-			return tableOfComponents(all.Items), err
+			return table(all.Items), err
 		})
 	}
 	all, err := look()
@@ -67,10 +71,10 @@ func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
 		return err
 	}
 	if len(all.Items) == 0 {
-		_, err := fmt.Fprintln(c.Out, "There are no components: `selfscale doctor` says what is looked for.")
+		_, err := fmt.Fprintln(c.Out, none)
 		return err
 	}
-	return show(c, o.Output, tableOfComponents(all.Items))
+	return show(c, o.Output, table(all.Items))
 }
 
 func tableOfComponents(all []wire.Component) *cli.Table {

@@ -87,3 +87,15 @@ func TestASelectorNeedsAServerThatKnowsLabels(t *testing.T) {
 		t.Errorf("the error is %v, after the changes %v", err, changes())
 	}
 }
+
+func TestTheListOfPromotionsBeginsWithWhoIsReady(t *testing.T) {
+	server, _ := listing(t, `{"items": [
+		{"id": {"service": "a", "component": "web"}, "policy": {"mode": "Shadow"}},
+		{"id": {"service": "b", "component": "web"}, "policy": {"mode": "Shadow"}, "promotion": {"ready": false, "message": "Too dear."}},
+		{"id": {"service": "c", "component": "web"}, "policy": {"mode": "Shadow"}, "promotion": {"ready": true, "message": "It pays."}}]}`, "")
+	var out strings.Builder
+	err := client.Services(t.Context(), cli.ServicesOptions{ServerOptions: server, Promotion: true}, cli.Console{Out: &out})
+	if got := strings.Join(strings.Fields(out.String()), " "); err != nil || !strings.Contains(got, "c/web yes It pays. b/web no Too dear. a/web unknown") {
+		t.Errorf("%v:\n%s", err, out.String())
+	}
+}

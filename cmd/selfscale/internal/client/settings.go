@@ -39,6 +39,15 @@ func tellSettings(c cli.Console, x *wire.Component, form string) error {
 		return err
 	}
 	text := wrap("All other settings have their built-in defaults.", "  ", c.LineWidth())
+	if p := x.Promotion; p != nil {
+		state := "It is not ready for mode Auto."
+		if x.Policy.Mode == schemas.Auto {
+			state = "It was promoted to mode Auto."
+		} else if p.Ready {
+			state = "It is ready for mode Auto."
+		}
+		text += "\n" + wrap(state+" "+p.Message, "", c.LineWidth())
+	}
 	if x.ModeNote != "" {
 		text += "\n" + x.ModeNote + "\n" // in one piece, so that its command can be copied
 	}

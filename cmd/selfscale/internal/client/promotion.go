@@ -1,0 +1,29 @@
+package client
+
+import (
+	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+)
+
+// tableOfPromotions lists components in mode Shadow, those that are ready for mode Auto first.
+func tableOfPromotions(all []wire.Component) *cli.Table {
+	t := cli.NewTable(cli.Left("COMPONENT"), cli.Left("READY FOR AUTO"), cli.Left("MESSAGE"))
+	for _, group := range []string{"yes", "no", "unknown"} {
+		for i := range all {
+			if ready, why := readiness(all[i].Promotion); ready == group {
+				t.Row(name(all[i].ID), ready, why)
+			}
+		}
+	}
+	return t
+}
+
+func readiness(p *wire.Promotion) (ready, why string) {
+	switch {
+	case p == nil:
+		return "unknown", "The controller has not judged it."
+	case p.Ready:
+		return "yes", p.Message
+	}
+	return "no", p.Message
+}
