@@ -213,6 +213,8 @@ type Target struct {
 	CapacityReason string
 	// Shared is the room that the workload shares with others. It may be nil.
 	Shared SharedRoom
+	// Ceiling limits its floors together with those of others. It may be nil.
+	Ceiling Ceiling
 }
 
 // SharedRoom is room for which the floors of several components compete, such as a quota. The

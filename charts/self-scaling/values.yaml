@@ -85,7 +85,8 @@ watchNamespaces: []
 readOnly: false
 # -- Settings for many workloads at once, as an ordered list. An entry selects workloads by `namespaces` and by a
 # label `selector`, and has any settings of a ScalingPolicy, such as {namespaces: [shop], mode: Auto}. A policy's own
-# settings take precedence, and then the first entry that has a setting. See [defaults](../defaults.md).
+# settings take precedence, and then the first entry that has a setting. With `promoteAfter: 7d`, workloads go from
+# Shadow to Auto by their results. `maxAddedCores` limits what floors add to all of them together. See [defaults](../defaults.md).
 defaults: []
 
 # The source of usage. Without Prometheus, the controller or the standalone pod reads the

@@ -30,6 +30,8 @@ type Entry struct {
 	// PromoteAfter is the time for which the results of mode Shadow must have paid before the mode becomes Auto, such as 7d.
 	// An entry that has it has the mode Shadow.
 	PromoteAfter string `json:"promoteAfter,omitempty"`
+	// MaxAddedCores limits the cores that floors add to all workloads of the entry together, see [Ceilings].
+	MaxAddedCores *float64 `json:"maxAddedCores,omitempty"`
 
 	source   string
 	selector labels.Selector
@@ -118,6 +120,8 @@ func (e *Entry) validate() error {
 		return problems[0]
 	case e.MinReplicas != nil && e.MaxReplicas != nil && *e.MinReplicas > *e.MaxReplicas:
 		return fmt.Errorf("minReplicas must not be above maxReplicas, which is %d, but is %d", *e.MaxReplicas, *e.MinReplicas)
+	case e.MaxAddedCores != nil && (*e.MaxAddedCores < 0 || *e.MaxAddedCores > maxCeiling):
+		return fmt.Errorf("maxAddedCores must be from 0 to %d, but is %g", maxCeiling, *e.MaxAddedCores)
 	case e.PromoteAfter != "" && (e.PromotionDays() < 1 || e.PromotionDays() > maxPromotionDays):
 		return fmt.Errorf("promoteAfter must be whole days from 1d to %dd, but is %.40q", maxPromotionDays, e.PromoteAfter)
 	case e.PromoteAfter != "" && *e.Mode != schemas.Shadow:
@@ -142,6 +146,11 @@ func (l List) ForMode() *Entry {
 		return l[i]
 	}
 	return nil
+}
+
+// HasCeiling reports whether an entry has MaxAddedCores.
+func (l List) HasCeiling() bool {
+	return slices.ContainsFunc(l, func(e *Entry) bool { return e.MaxAddedCores != nil })
 }
 
 // NeedsLabels reports whether an entry has a selector.

@@ -23,6 +23,7 @@ func TestABadEntryIsNamedWithItsCause(t *testing.T) {
 		"[":                                  "defaults must be JSON or YAML",
 		"[{promoteAfter: 12h}]":              "promoteAfter must be whole days from 1d to 28d",
 		"[{promoteAfter: 7d, mode: Auto}]":   "promoteAfter begins in mode Shadow",
+		"[{maxAddedCores: -1}]":              "maxAddedCores must be from 0 to",
 		"[null]":                             "defaults[0]: an entry must be a map",
 		"[{}, {mod: Auto}]":                  `defaults[1]: json: unknown field "mod"`,
 		"[{name: web, mode: auto}]":          "defaults[0] (web): mode: must be Off, Shadow or Auto",

@@ -44,6 +44,7 @@ func TestHelmRefusesABadEntryOfTheDefaults(t *testing.T) {
 		"{namespaces: [bank]}":             "defaults[1]: the namespace bank is not watched",
 		"{promoteAfter: 12h}":              "promoteAfter",
 		"{promoteAfter: 7d, mode: Auto}":   "defaults[1]: promoteAfter begins in mode Shadow",
+		"{maxAddedCores: -1}":              "maxAddedCores",
 		"{hold: 25h}":                      "defaults[1]: hold must be from 0s to 24h",
 		"{minReplicas: 5, maxReplicas: 2}": "defaults[1]: minReplicas must not be above maxReplicas",
 		"{announced: [{name: sale}]}":      "must have either minReplicas or times",

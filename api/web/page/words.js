@@ -13,7 +13,7 @@ const reasons = {
   FloorKept: {title: 'No change', look: 'good', text: 'The forecast asks for what was planned before.'},
   FloorAnnounced: {title: 'Floor announced', look: 'good', text: 'There is no forecast to act on, but somebody has announced a floor for this time.'},
   FloorReleased: {title: 'Floor released', look: 'quiet', text: 'There is no forecast to act on: your own minReplicas holds.'},
-  NoRoom: {title: 'No room', look: 'warn', text: 'The cluster or a quota of the namespace has no room for the whole floor. It is limited, so that it does not push others out.'},
+  NoRoom: {title: 'No room', look: 'warn', text: 'The cluster, a quota of the namespace or the ceiling of its group has no room for the whole floor. It is limited, so that it does not push others out.'},
   OverBudget: {title: 'Over budget', look: 'warn', text: 'The forecast asks for more pods than the budget of the policy pays for, so the floor is limited. Your autoscaler still adds pods as the load rises.'},
   NeverNeeded: {title: 'Far above any need', look: 'quiet', text: 'The forecast asks for far more than the component has ever needed. The floor is limited.'},
   TrafficCollapsed: {title: 'Traffic collapsed', look: 'warn', text: 'The usage has suddenly fallen far below all that was ever seen at this time of the day. The floor stays for up to two hours, because the users may come back at once.'},

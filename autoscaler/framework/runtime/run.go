@@ -109,12 +109,14 @@ func (s *Session) Permit(ctx context.Context, results []Result) {
 		if st := s.framework.permit(ctx, r.state, r.Candidate, r.Decision); r.Status == nil {
 			r.Status = st
 		}
+		r.fitFloor()
 		r.book(r.Decision.MinReplicas)
 	}
 	for _, i := range s.queue { // all decided floors come before those that may follow
 		if r := &results[i]; !r.interrupted(ctx) {
 			r.lookAtRoom()
 			s.framework.ceiling(ctx, r)
+			r.fitLaterFloors()
 			r.book(replicas.Top(r.Decision))
 			replicas.FitMoves(r.Decision)
 			replicas.DropUnsafeTuning(r.Decision)
@@ -216,6 +218,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 	}
 	replicas.Announce(&d)
 	r.Decision = &d
+	r.holdRoom()
 	return r
 }
 

@@ -70,6 +70,7 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	for _, c := range known.Components() {
 		quotas.Limit(c)
 	}
+	shareCeilings(known)
 	quick, err := o.Client.WithLimit(bind.QPS)
 	if err != nil {
 		return err

@@ -222,6 +222,9 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 	default:
 		out.Mode, out.Unscaled, out.Settings = policy.Mode, c.Unscaled(&policy), settings(&policy)
 		out.Defaults = policy.Defaults
+		if c.Defaults.Matching(c.Labels()).HasCeiling() { // larger pods need more of it
+			out.Settings += fmt.Sprint(" ", c.Requests[schemas.CPU])
+		}
 	}
 	return out
 }

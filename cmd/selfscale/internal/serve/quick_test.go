@@ -38,6 +38,8 @@ type quick struct {
 	cluster *demo.Cluster
 	store   *artifact.Store
 	decider *runtime.Framework
+	// prepare may change the candidates of a run. It is optional.
+	prepare func([]*framework.Candidate)
 
 	read, stored time.Time // the ends of the samples in memory and in the store
 	histories    map[schemas.ComponentID]*schemas.History
@@ -117,6 +119,9 @@ func (q *quick) decide(now time.Time) {
 		tuning.Prepare(k, q.night.Of(id).Choice)
 		q.recentPast(id).Charge(k, q.night.Of(id).Choice)
 		candidates = append(candidates, k)
+	}
+	if q.prepare != nil {
+		q.prepare(candidates)
 	}
 	q.decisions = nil
 	for _, r := range q.decider.Run(ctx, "infer", candidates) {

@@ -1,0 +1,57 @@
+package runtime
+
+import (
+	"fmt"
+
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// This file keeps the floors of a group of components below the Ceiling of their targets.
+
+// holdRoom reserves room for all floors that the previous decision still allows. One that is not on record as
+// applied may have been written all the same, or may still be.
+func (r *Result) holdRoom() {
+	c, previous := r.Candidate, r.Candidate.Previous
+	if c.Target == nil || c.Target.Ceiling == nil || previous == nil || previous.Policy.Mode != schemas.Auto || !c.Now.Before(previous.Expires) {
+		return
+	}
+	c.Target.Ceiling.Hold(replicas.Top(previous))
+	if r.Decision.Policy.Mode == schemas.Auto {
+		c.Target.Ceiling.Keep(min(previous.MinReplicas, r.Decision.MinReplicas))
+	}
+}
+
+// grant returns the part of a floor that fits.
+func (r *Result) grant(floor int32) (int32, string) {
+	t := r.Candidate.Target
+	if t == nil || t.Ceiling == nil {
+		return floor, ""
+	}
+	return t.Ceiling.Grant(floor, r.Decision.Policy.Mode == schemas.Auto)
+}
+
+// fitFloor limits the floor of a decision, whether it is forecast, scheduled or kept from the run before.
+func (r *Result) fitFloor() {
+	d := r.Decision
+	granted, reason := r.grant(d.MinReplicas)
+	if granted >= d.MinReplicas {
+		return
+	}
+	replicas.Limit(d, replicas.ClampCapacity, granted, reason)
+	if d.Reason.UsesForecast() {
+		replicas.Conclude(d)
+	} else {
+		d.Message += fmt.Sprintf("; limited to %d, because %s", granted, reason)
+	}
+}
+
+// fitLaterFloors limits the planned and the live floors that may follow a decision.
+func (r *Result) fitLaterFloors() {
+	d := r.Decision
+	top := replicas.Top(d)
+	if granted, reason := r.grant(top); granted < top {
+		replicas.Cap(d, max(granted, d.MinReplicas))
+		d.Message += fmt.Sprintf("; until the next run, floors stay at or below %d, because %s", max(granted, d.MinReplicas), reason)
+	}
+}

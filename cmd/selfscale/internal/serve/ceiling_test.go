@@ -1,0 +1,87 @@
+//go:build closedloop
+
+package serve
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/sim"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
+	"github.com/self-scaling/self-scaling/internal/defaults"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// The mixtures run alone for a week. One day under self-scaling follows, with the live floors of the first nightly
+// tuning. It has every rise and fall of a day, so further days would only cost time.
+func TestClosedLoopUnderOneCeiling(t *testing.T) {
+	if *whole {
+		t.Skip("the simulated cluster of selfscale serve has no defaults")
+	}
+	recorded, err := demo.Workloads()
+	check(t, err)
+	all := make([]sim.Workload, *mixtures)
+	for seed := range all {
+		all[seed], _ = mixture(seed, recorded)
+	}
+	ceiling := 4 * request * float64(len(all)) // four pods each
+	entries, err := defaults.Parse(fmt.Sprintf("[{maxAddedCores: %g}]", ceiling))
+	check(t, err)
+	added := func(c *sim.Cluster) (cores float64) {
+		for i := range all {
+			floor, _, err := c.Bounds(all[i].Component)
+			check(t, err)
+			cores += float64(floor-all[i].MinReplicas) * all[i].Requests[schemas.CPU]
+		}
+		return cores
+	}
+
+	x := trial{days: 8, installed: installedAt}
+	over, limited, live, moved, highest := 0, 0, 0, 0, 0.
+	before := map[schemas.ComponentID]int32{}
+	x.change = func(c *sim.Cluster, minute int) {
+		if c == x.twins || x.quick == nil {
+			return
+		}
+		x.quick.prepare = func(candidates []*framework.Candidate) {
+			var ceilings defaults.Ceilings
+			for _, k := range candidates {
+				floor, _, err := c.Bounds(k.Component)
+				check(t, err)
+				k.Target.Ceiling = ceilings.Join(entries, k.Policy.MinReplicas, k.Requests[schemas.CPU])
+				k.Target.Ceiling.Hold(floor)
+			}
+		}
+		cores := added(c)
+		highest = max(highest, cores)
+		if cores > ceiling {
+			over++
+			t.Errorf("in minute %d, floors add %g cores under a ceiling of %g", minute, cores, ceiling)
+		}
+		rose, fell := false, false
+		for i := range x.quick.decisions {
+			d := &x.quick.decisions[i]
+			floor, _, err := c.Bounds(d.Component)
+			check(t, err)
+			if strings.Contains(d.Message, "maxAddedCores") {
+				limited++
+			}
+			if d.Live != nil && floor > d.FloorAt(c.Now()) && floor > d.MinReplicas {
+				live++
+			}
+			rose, fell = rose || floor > before[d.Component], fell || floor < before[d.Component]
+			before[d.Component] = floor
+		}
+		if rose && fell {
+			moved++
+		}
+	}
+	x.run(t, all)
+	t.Logf("FIGURE %d mixtures under a ceiling of %g cores: %d minutes above it, and at most %g cores; it limits a workload in %d minutes, a live floor is the highest in %d, and floors rise and fall at once in %d",
+		len(all), ceiling, over, highest, limited, live, moved)
+	if limited == 0 || highest < ceiling*3/4 || len(all) >= 50 && (live == 0 || moved == 0) {
+		t.Error("the ceiling was hardly put to the test")
+	}
+}

@@ -1,0 +1,82 @@
+package clusterinference_test
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Both components have a minReplicas of 2 and pods of half a core. They ask for 14, and for live floors up to 18.
+func TestAllFloorsShareACeiling(t *testing.T) {
+	for cores, want := range map[string][2]int32{"0": {2, 2}, "7": {14, 4}, "15": {18, 16}} {
+		in := afterANight(t, withLiveFloors)
+		in.setDefaults("[{maxAddedCores: " + cores + "}]")
+		all := in.decided(1, "mode: Auto")
+		if got := [2]int32{replicas.Top(&all[0]), replicas.Top(&all[1])}; got != want {
+			t.Errorf("under a ceiling of %s cores, floors go up to %v, want %v", cores, got, want)
+		}
+		if web := &all[1]; !strings.Contains(web.Message, "maxAddedCores of defaults[0] is "+cores) || (web.Reason == schemas.NoRoom) != (want[1] < 14) {
+			t.Errorf("under a ceiling of %s cores: %s: %s", cores, web.Reason, web.Message)
+		}
+		if floor, err := replicas.Recompute(&all[1]); err != nil || floor != all[1].MinReplicas {
+			t.Errorf("the record gives %d (%v), want %d", floor, err, all[1].MinReplicas)
+		}
+	}
+}
+
+func TestTwoWorkloadsDoNotTakeTheRoomFromEachOtherInTurn(t *testing.T) {
+	in := install(t, "mode: Auto")
+	in.measure(steady{})
+	in.setDefaults("[{maxAddedCores: 8}]")
+	for run := range time.Duration(3) {
+		if err := in.decide(now.Add(run * schemas.DefaultStep)); err != nil {
+			t.Fatal(err)
+		}
+		in.wantFloors(18, 2)
+	}
+}
+
+func TestACeilingLimitsScheduledFloors(t *testing.T) {
+	in := install(t, "mode: Auto, components: [{name: api, mode: Shadow}, {name: web, announced: [{name: sale, minReplicas: 30}]}]")
+	in.measure(steady{})
+	in.setDefaults("[{maxAddedCores: 4}]")
+	if err := in.decide(now); err != nil {
+		t.Fatal(err)
+	}
+	in.wantFloors(2, 10)
+}
+
+func TestAFloorThatCannotBeLoweredKeepsItsRoom(t *testing.T) {
+	in := install(t, "mode: Auto, components: [{name: web, mode: Shadow}]")
+	in.measure(steady{})
+	in.setDefaults("[{maxAddedCores: 8}]")
+	run := func(minutes time.Duration, api, web int64) {
+		t.Helper()
+		if err := in.decide(now.Add(minutes * time.Minute)); err != nil {
+			t.Fatal(err)
+		}
+		in.wantFloors(api, web)
+	}
+	run(0, 18, 2)
+
+	in.apply("mode: Auto, components: [{name: api, mode: Shadow}]")
+	in.server.Fail = func(method, path string) *apierrors.StatusError {
+		if method == http.MethodPatch && strings.HasSuffix(path, "horizontalpodautoscalers/api") {
+			return apierrors.NewForbidden(cluster.HPAResource.GroupResource(), "api", errors.New("no changes today"))
+		}
+		return nil
+	}
+	run(1, 18, 2)
+	run(2, 18, 2)
+	in.server.Fail = nil
+	run(3, 2, 2)
+	run(4, 2, 18)
+}
