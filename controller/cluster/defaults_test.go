@@ -52,7 +52,8 @@ func resolvedUnder(t *testing.T, client *cluster.Client, entries string) cluster
 }
 
 func TestASelectorSeesTheLabelsOfTheWorkloadAndOfItsAutoscaler(t *testing.T) {
-	_, client := start(t, labelledShop)
+	server, client := start(t, labelledShop)
+	server.Load("kubectl", shopPolicy("uid: p", "budget: 20"))
 	for selection, want := range map[string]schemas.Mode{
 		"selector: {matchLabels: {team: a, tier: web}}":                             schemas.Auto,
 		"selector: {matchLabels: {tier: db}}":                                       schemas.Shadow,
@@ -119,6 +120,13 @@ func TestChoosingShadowCountsAlthoughTheSpecStaysTheSame(t *testing.T) {
 	}
 	if r := resolvedUnder(t, client, "[{mode: Auto}]"); r.Policy.Mode != schemas.Shadow || r.Note != "" {
 		t.Errorf("the mode is %s, with the note %q", r.Policy.Mode, r.Note)
+	}
+}
+
+func TestAServiceWithoutAPolicyCannotSlipThroughAPause(t *testing.T) {
+	_, client := start(t, labelledShop)
+	if got := resolvedUnder(t, client, "[{mode: Auto}]").Policy.Mode; got != schemas.Shadow {
+		t.Errorf("the mode is %s, want Shadow until there is a policy", got)
 	}
 }
 
