@@ -265,7 +265,11 @@ func TestEveryRouteForEveryCaller(t *testing.T) {
 
 			elsewhere := map[string]string{"": "prod", "prod": "staging"}[r.namespace]
 			cluster.Grant(accesstest.Right{User: "caller", Verb: verb, Resource: resource, Namespace: elsewhere})
-			try("a user with the right in one namespace, and not in this or all", callerToken, 403)
+			status := 403
+			if filteredRoutes[r.route] && r.right == "get components" { // the others need that right besides their own
+				status = r.status
+			}
+			try("a user with the right in one namespace, and not in this or all", callerToken, status)
 			w.Clock.SetTime(apitest.Now.Add(22 * time.Second))
 			cluster.Grant(rights...)
 			got := try("a user with this right alone", callerToken, r.status)

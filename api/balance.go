@@ -22,7 +22,7 @@ type balanceOutput struct {
 }
 
 func (s *Server) getBalance(ctx context.Context, in *balanceInput) (*balanceOutput, error) {
-	days, components := s.config.View.Balance(view.BalanceQuery{Namespace: in.Namespace, Service: in.Service, Component: in.Component, Day: in.Day})
+	days, components := s.config.View.Balance(view.BalanceQuery{Namespace: in.Namespace, Service: in.Service, Component: in.Component, Day: in.Day, Scope: scopeOf(ctx)})
 	asked := question("balance", in.Namespace, in.Service, in.Component, in.Day.String())
 	after := 0
 	if err := decodeCursor(in.Cursor, asked, &after); err != nil {

@@ -5,11 +5,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"k8s.io/utils/lru"
 
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -31,6 +34,10 @@ type known struct {
 	policies   []ServicePolicy
 	modes      map[string]int // components by mode
 	seen       bool           // false until the services have answered once
+
+	allNamespaces []string               // of the components and policies, in order
+	parts         *lru.Cache             // of *known, by scope
+	roster        atomic.Pointer[roster] // the newest one
 }
 
 // component is one component with its JSON, which is made when it is first asked
@@ -42,7 +49,7 @@ type component struct {
 
 func newCatalog(s Services) *catalog {
 	c := &catalog{services: s}
-	c.current.Store(&known{})
+	c.current.Store(&known{parts: lru.New(keptScopes)})
 	return c
 }
 
@@ -65,25 +72,38 @@ func (c *catalog) refresh(ctx context.Context, now time.Time) error {
 	for i := range policies {
 		byService[[2]string{policies[i].Namespace, policies[i].Service}] = &policies[i]
 	}
-	k := &known{components: make([]component, len(components)), policies: policies, modes: map[string]int{}, seen: true}
+	k := &known{components: make([]component, len(components)), policies: policies, seen: true}
 	for i := range components {
 		k.components[i].Component = components[i]
 		id := components[i].ID
 		if p := byService[[2]string{id.Namespace, id.Service}]; p != nil {
 			k.components[i].PolicyVersion = componentTag(&p.ServicePolicy, id.Component)
 		}
-		k.modes[string(components[i].Policy.Mode)]++
 	}
-	k.byName = make([]int32, len(components))
-	for i := range k.byName {
+	k.index()
+	c.current.Store(k)
+	return nil
+}
+
+// index fills in what follows from the components and policies.
+func (k *known) index() {
+	k.modes, k.parts = map[string]int{}, lru.New(keptScopes)
+	k.byName = make([]int32, len(k.components))
+	namespaces := map[string]bool{}
+	for i := range k.components {
 		k.byName[i] = int32(i)
+		k.modes[string(k.components[i].Policy.Mode)]++
+		namespaces[k.components[i].ID.Namespace] = true
 	}
+	for i := range k.policies {
+		namespaces[k.policies[i].Namespace] = true
+	}
+	delete(namespaces, "") // in a review, it stands for all namespaces
+	k.allNamespaces = slices.Sorted(maps.Keys(namespaces))
 	slices.SortFunc(k.byName, func(a, b int32) int {
 		x, y := &k.components[a].ID, &k.components[b].ID
 		return cmp.Or(compareNames(x, y.Service, y.Component), cmp.Compare(a, b))
 	})
-	c.current.Store(k)
-	return nil
 }
 
 // compareNames compares a component's names, but for the namespace, with others.

@@ -36,7 +36,7 @@ func (s *Server) listComponents(ctx context.Context, in *listComponentsInput) (*
 	if err := decodeCursor(in.Cursor, q, &last); err != nil {
 		return nil, fail(ctx, err)
 	}
-	r := s.roster()
+	r := s.roster(ctx)
 	chosen := r.choose(c)
 	from := in.Offset
 	if in.Cursor != "" {
@@ -137,11 +137,11 @@ func (s *Server) getComponent(ctx context.Context, has wire.Conditional, at plac
 	if err := s.ready(ctx); err != nil {
 		return nil, fail(ctx, err)
 	}
-	id, err := s.resolve(at)
+	id, err := s.resolve(ctx, at)
 	if err != nil {
 		return nil, fail(ctx, err)
 	}
-	r := s.roster()
+	r := s.roster(ctx)
 	i, ok := r.known.place(id)
 	if !ok {
 		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "component %q: there is none", id))
@@ -169,7 +169,7 @@ func (s *Server) getOverview(ctx context.Context, _ *struct{}) (*overviewOutput,
 	if err := s.ready(ctx); err != nil {
 		return nil, fail(ctx, err)
 	}
-	out := &overviewOutput{Body: s.roster().overview}
+	out := &overviewOutput{Body: s.roster(ctx).overview}
 	if since := s.staleSince(); since != nil {
 		out.Body.StaleSince, out.StaleSince = since, since.Format(time.RFC3339)
 	}

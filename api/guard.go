@@ -26,6 +26,15 @@ type route struct {
 	verb, resource string
 	// unlimited says that an answer may take as long as it takes.
 	unlimited bool
+	// filtered says that the handler keeps to the caller's scope, so that a caller with the right
+	// in only some namespaces is let in. See scope.go.
+	filtered bool
+}
+
+// namespaced reports whether the route's path names the namespace that it is about.
+func (r *route) namespaced() bool {
+	names := segments(r.pattern)
+	return len(names) > 0 && names[0] == "namespace"
 }
 
 // mutates reports whether the route changes anything. Among the legacy routes
@@ -102,20 +111,7 @@ func (s *Server) permit(rt *route, w http.ResponseWriter, r *http.Request, ps ht
 	if err := s.throttle(rt, w, user.Name); err != nil {
 		return err
 	}
-	allowed, err := s.config.Access.Allows(r.Context(), user, action(rt, ps))
-	if err != nil {
-		return err
-	}
-	if !allowed {
-		s.metrics.refused.WithLabelValues("no_right").Inc()
-		a := action(rt, ps)
-		where := ""
-		if a.Namespace != "" {
-			where = " in namespace " + a.Namespace
-		}
-		return newProblem(http.StatusForbidden, "", user.Name+" must have the right to "+a.Verb+" "+a.Resource+"."+access.Group+where)
-	}
-	return nil
+	return s.authorize(r.Context(), rt, action(rt, ps), i)
 }
 
 // caller returns the owner of a request's token or, without one, the user who has logged in.
@@ -147,7 +143,7 @@ func (s *Server) caller(rt *route, w http.ResponseWriter, r *http.Request, i *in
 // names one.
 func action(rt *route, ps httprouter.Params) access.Action {
 	a := access.Action{Verb: rt.verb, Resource: rt.resource}
-	if names := segments(rt.pattern); len(names) > 0 && names[0] == "namespace" && len(ps) > 0 && ps[0].Value != noNamespace {
+	if rt.namespaced() && len(ps) > 0 && ps[0].Value != noNamespace {
 		a.Namespace = ps[0].Value
 	}
 	return a

@@ -38,6 +38,8 @@ import (
 func (s *Server) addLegacy(api huma.API) {
 	reads := func(resource string) route { return route{verb: access.Get, resource: resource} }
 	updates := func(resource string) route { return route{verb: access.Update, resource: resource} }
+	readsOwn := route{verb: access.Get, resource: "services", filtered: true}
+	updatesOwn := route{verb: access.Update, resource: "services", filtered: true}
 	runs := route{verb: access.Create, resource: "runs", unlimited: true}
 	for _, r := range []struct {
 		method  string
@@ -48,11 +50,11 @@ func (s *Server) addLegacy(api huma.API) {
 		{http.MethodGet, []string{"/version", "/v1/version"}, route{}, s.getVersion},
 		{http.MethodGet, []string{"/v1/health"}, route{}, s.getHealth},
 		{http.MethodGet, []string{"/v1/api-export"}, route{}, s.sendDescription(jsonType, func(d *descriptions) []byte { return d.v30 })},
-		{http.MethodGet, []string{"/v1/services"}, reads("services"), s.getServices("services")},
-		{http.MethodPost, []string{"/v1/services"}, updates("services"), s.postServices("services")},
-		{http.MethodGet, []string{"/v1/enablers"}, reads("services"), s.getServices("enablers")},
-		{http.MethodPost, []string{"/v1/enablers"}, updates("services"), s.postServices("enablers")},
-		{http.MethodGet, []string{"/enablers"}, reads("services"), s.getEnablers},
+		{http.MethodGet, []string{"/v1/services"}, readsOwn, s.getServices("services")},
+		{http.MethodPost, []string{"/v1/services"}, updatesOwn, s.postServices("services")},
+		{http.MethodGet, []string{"/v1/enablers"}, readsOwn, s.getServices("enablers")},
+		{http.MethodPost, []string{"/v1/enablers"}, updatesOwn, s.postServices("enablers")},
+		{http.MethodGet, []string{"/enablers"}, readsOwn, s.getEnablers},
 		{http.MethodGet, []string{"/v1/train-values", "/train-values"}, reads("trainflags"), s.getTrainValues},
 		{http.MethodPost, []string{"/v1/train-values", "/train-values"}, updates("trainflags"), s.postTrainValues},
 		{http.MethodGet, []string{"/v1/train", "/train"}, runs, s.train},
@@ -60,7 +62,7 @@ func (s *Server) addLegacy(api huma.API) {
 		{http.MethodGet, []string{"/v1/inference"}, runs, s.inference},
 		{http.MethodPost, []string{"/v1/inference"}, runs, s.inference},
 		{http.MethodGet, []string{"/inference/{enabler}/{component}", "/v1/inference/{enabler}/{component}"}, runs, s.inferOne},
-		{http.MethodPost, []string{"/inference/{enabler}/{component}"}, updates("services"), s.postInference},
+		{http.MethodPost, []string{"/inference/{enabler}/{component}"}, updatesOwn, s.postInference},
 		{http.MethodGet, []string{"/v1/addServices", "/v1/addEnablers"}, updates("services"), s.addServices},
 		{http.MethodPost, []string{"/v1/deleteData"}, route{verb: access.Delete, resource: "data", unlimited: true}, s.deleteData},
 	} {
@@ -185,7 +187,7 @@ func (s *Server) getServices(key string) httprouter.Handle {
 			return
 		}
 		out := []listed{}
-		for _, service := range s.catalog.load().services() {
+		for _, service := range s.known(r.Context()).services() {
 			l := listed{flagged: flagged{service.name, service.managed}, Namespace: service.namespace, Components: []flagged{}}
 			for _, c := range service.components {
 				l.Components = append(l.Components, flagged{c.ID.Component, c.Policy.Mode == schemas.Auto})
@@ -210,7 +212,7 @@ func (s *Server) getEnablers(w http.ResponseWriter, r *http.Request, _ httproute
 		Components []string `json:"components"`
 	}
 	out := []enabler{}
-	for _, service := range s.catalog.load().services() {
+	for _, service := range s.known(r.Context()).services() {
 		e := enabler{service.name, []string{}}
 		for _, c := range service.components {
 			e.Components = append(e.Components, c.ID.Component)

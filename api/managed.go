@@ -32,7 +32,7 @@ func (s *Server) fulfil(ctx context.Context, h http.Header, wanted []wish) error
 		if err := s.catalog.refresh(ctx, s.config.Clock.Now()); err != nil {
 			return nil, err
 		}
-		policies, unknown, err = s.wished(s.catalog.load(), wanted)
+		policies, unknown, err = s.wished(s.known(ctx), wanted)
 		return policies, err
 	})
 	if err == nil && len(unknown) > 0 {

@@ -74,14 +74,23 @@ func problemOf(err error) *Problem {
 	return newProblem(http.StatusInternalServerError, schemas.CodeInternal, "a bug of the server's; its log says more under the request-id")
 }
 
+// problem returns the problem that a request is answered with, and notes a failure of ours for the log.
+func (i *info) problem(err error) *Problem {
+	p := problemOf(err)
+	p.Instance = i.id
+	if p.Status < 500 {
+		return p
+	}
+	i.err = err
+	if i.limited { // the cause may name an object of another namespace
+		p.Detail = "the server cannot answer this request now; its log has the cause under the request-id"
+	}
+	return p
+}
+
 // fail answers with the problem that an error stands for, from a handler of huma's.
 func fail(ctx context.Context, err error) error {
-	p := problemOf(err)
-	info := infoOf(ctx)
-	p.Instance = info.id
-	if p.Status >= 500 {
-		info.err = err
-	}
+	p := infoOf(ctx).problem(err)
 	if p.Status == http.StatusServiceUnavailable {
 		return huma.ErrorWithHeaders(p, http.Header{"Retry-After": {"5"}})
 	}
@@ -90,12 +99,7 @@ func fail(ctx context.Context, err error) error {
 
 // sendProblem answers with the problem that an error stands for.
 func sendProblem(w http.ResponseWriter, r *http.Request, err error) {
-	p := problemOf(err)
-	info := infoOf(r.Context())
-	p.Instance = info.id
-	if p.Status >= 500 {
-		info.err = err
-	}
+	p := infoOf(r.Context()).problem(err)
 	data, err := json.Marshal(p)
 	if err != nil {
 		data = []byte(`{"title":"Internal Server Error","status":500}`)

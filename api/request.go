@@ -15,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/self-scaling/self-scaling/api/access"
+	"github.com/self-scaling/self-scaling/api/view"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -29,6 +30,10 @@ type info struct {
 	run      string // the run that the request is about
 	what     string // what a mutation does, in a few words
 	err      error  // why the answer is a failure of ours
+
+	// limited says that the user is not known to have the right in all namespaces.
+	limited bool
+	scope   *view.Scope // see [scopeOf]
 }
 
 type infoKey struct{}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"slices"
 	"strings"
@@ -54,16 +55,16 @@ type Choice struct {
 // a long list cost little.
 const keptChoices = 64
 
-// roster returns the roster of the present state.
-func (s *Server) roster() *roster {
-	k := s.catalog.load()
+// roster returns the roster of the present state, with the components in the caller's scope.
+func (s *Server) roster(ctx context.Context) *roster {
+	k := s.known(ctx)
 	number, newest := s.config.View.Newest()
-	if r := s.newest.Load(); r != nil && r.known == k && r.decisions == number {
+	if r := k.roster.Load(); r != nil && r.decisions == number {
 		return r
 	}
 	r := &roster{known: k, decisions: number, facts: make([]facts, len(k.components)), orders: map[string][]int32{}, choices: lru.New(keptChoices)}
 	now, errs := s.config.Clock.Now(), s.errors()
-	_, balances := s.config.View.Balance(view.BalanceQuery{})
+	_, balances := s.config.View.Balance(view.BalanceQuery{Scope: scopeOf(ctx)})
 	r.overview = wire.Overview{Components: k.modes, Rises: []wire.NamedRise{}}
 	for i := range k.components {
 		c, f := &k.components[i], &r.facts[i]
@@ -105,7 +106,7 @@ func (s *Server) roster() *roster {
 		r.overview.Components = map[string]int{}
 	}
 	r.overview.Rises = next(r.overview.Rises)
-	s.newest.Store(r)
+	k.roster.Store(r)
 	return r
 }
 

@@ -44,15 +44,15 @@ type csvOutput struct {
 }
 
 func (s *Server) addSavings(api huma.API) {
-	read := route{verb: access.Get, resource: "components"}
+	read := route{verb: access.Get, resource: "components", filtered: true}
 	huma.Register(api, s.operation(http.MethodGet, "/v1/savings", "get-savings", "What self-scaling has saved and cost, by namespace or service", read), s.getSavings)
 	op := s.operation(http.MethodGet, "/v1/savings.csv", "get-savings-csv", "All items of the savings, for a spreadsheet", read)
 	op.Responses = map[string]*huma.Response{"200": {Description: "OK", Content: map[string]*huma.MediaType{"text/csv": {Schema: &huma.Schema{Type: huma.TypeString}}}}}
 	huma.Register(api, op, s.getSavingsCSV)
 }
 
-func (s *Server) savings(c SavingsChoice) wire.Savings {
-	all := s.config.View.Savings(view.SavingsQuery{Namespace: c.Namespace, Service: c.Service, Days: c.Days, ByService: c.By == "service", Prices: s.config.Prices})
+func (s *Server) savings(ctx context.Context, c SavingsChoice) wire.Savings {
+	all := s.config.View.Savings(view.SavingsQuery{Namespace: c.Namespace, Service: c.Service, Days: c.Days, ByService: c.By == "service", Prices: s.config.Prices, Scope: scopeOf(ctx)})
 	all.Items = slices.DeleteFunc(all.Items, func(x wire.SavingsItem) bool { return c.Mode != "" && x.Mode != c.Mode })
 	all.Total = len(all.Items)
 	return all
@@ -63,7 +63,7 @@ func (s *Server) getSavings(ctx context.Context, in *savingsInput) (*savingsOutp
 	if err := decodeCursor(in.Cursor, asked, &after); err != nil {
 		return nil, fail(ctx, err)
 	}
-	out := &savingsOutput{Body: s.savings(in.SavingsChoice)}
+	out := &savingsOutput{Body: s.savings(ctx, in.SavingsChoice)}
 	from := min(max(0, after), out.Body.Total)
 	to := min(from+in.Limit, out.Body.Total)
 	if out.Body.Items = out.Body.Items[from:to]; to < out.Body.Total {
@@ -87,7 +87,7 @@ var savedMeasures = []struct {
 }
 
 func (s *Server) getSavingsCSV(ctx context.Context, in *SavingsChoice) (*csvOutput, error) {
-	all := s.savings(*in)
+	all := s.savings(ctx, *in)
 	if all.Loading {
 		return nil, fail(ctx, schemas.Errorf(schemas.CodeUnavailable, "the oldest days are not read yet"))
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -21,7 +20,6 @@ type Server struct {
 	throttles   throttles
 	metrics     *metrics
 	catalog     *catalog
-	newest      atomic.Pointer[roster]
 	runs        *runList
 	followers   followers
 

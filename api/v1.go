@@ -33,14 +33,17 @@ func (s *Server) addV1(api huma.API) {
 	read := func(path, id, summary string, resource string, errors ...int) huma.Operation {
 		return s.operation(http.MethodGet, path, id, summary, route{verb: access.Get, resource: resource}, errors...)
 	}
+	filtered := func(path, id, summary string, resource string, errors ...int) huma.Operation {
+		return s.operation(http.MethodGet, path, id, summary, route{verb: access.Get, resource: resource, filtered: true}, errors...)
+	}
 	const short, long = "/{service}/{component}", "/{namespace}/{service}/{component}"
 
-	huma.Register(api, read("/v1/status", "get-status", "The state of the server and of its data", "status"), s.getStatus)
+	huma.Register(api, filtered("/v1/status", "get-status", "The state of the server and of its data", "status"), s.getStatus)
 
-	huma.Register(api, answering[wire.ComponentList](api, read("/v1/components", "list-components", "The components, with summaries of their newest decisions", "components")), s.listComponents)
-	huma.Register(api, read("/v1/overview", "get-overview", "All components, summed up", "components"), s.getOverview)
+	huma.Register(api, answering[wire.ComponentList](api, filtered("/v1/components", "list-components", "The components, with summaries of their newest decisions", "components")), s.listComponents)
+	huma.Register(api, filtered("/v1/overview", "get-overview", "All components, summed up", "components"), s.getOverview)
 	component := func(path, id, summary, resource string) huma.Operation {
-		return read(path, id, summary, resource, http.StatusNotFound, http.StatusConflict)
+		return filtered(path, id, summary, resource, http.StatusNotFound, http.StatusConflict)
 	}
 	huma.Register(api, answering[wire.Component](api, component("/v1/components"+short, "find-component", "One component, without its namespace", "components")),
 		func(ctx context.Context, in *struct {
@@ -91,12 +94,12 @@ func (s *Server) addV1(api huma.API) {
 	s.addPolicies(api)
 	s.addPause(api)
 
-	huma.Register(api, answering[wire.DecisionList](api, read("/v1/decisions", "list-decisions", "The decisions, the newest first", "decisions")), s.listDecisions)
+	huma.Register(api, answering[wire.DecisionList](api, filtered("/v1/decisions", "list-decisions", "The decisions, the newest first", "decisions")), s.listDecisions)
 	huma.Register(api, answering[wire.ModelList](api, read("/v1/models", "list-models", "The models of one training", "models", http.StatusNotFound)), s.listModels)
 	huma.Register(api, answering[wire.ModelLine](api, read("/v1/models/line", "list-accepted-models", "The list of accepted models: trainings and rollbacks, the newest first", "models")), s.listModelLine)
 	s.addModels(api)
-	huma.Register(api, read("/v1/accuracy", "get-accuracy", "The errors of the forecasts", "models"), s.getAccuracy)
-	huma.Register(api, read("/v1/balance", "get-balance", "What self-scaling has changed, by day", "components"), s.getBalance)
+	huma.Register(api, filtered("/v1/accuracy", "get-accuracy", "The errors of the forecasts", "models"), s.getAccuracy)
+	huma.Register(api, filtered("/v1/balance", "get-balance", "What self-scaling has changed, by day", "components"), s.getBalance)
 	huma.Register(api, read("/v1/pipelines", "list-pipelines", "The pipelines", "runs"), s.listPipelines)
 	s.addSavings(api)
 	s.addLogin()
@@ -212,19 +215,20 @@ func (s *Server) getStatus(ctx context.Context, _ *struct{}) (*statusOutput, err
 		Component: s.config.Name, Version: s.config.Version, Now: s.config.Clock.Now().UTC(), Speed: speed, Simulated: simulated,
 		Freshness:  wire.Freshness{Samples: timeOrNil(state.Samples), Forecast: timeOrNil(state.Forecast), Model: timeOrNil(state.Models), ShippedModel: state.Shipped},
 		Store:      wire.Store{OK: state.Since.IsZero() && !state.Seen.IsZero(), Since: timeOrNil(state.Since), Message: state.Message},
-		Components: s.catalog.load().modes, Paused: s.paused(),
+		Components: s.known(ctx).modes, Paused: s.paused(),
 	}
 	if out.Components == nil {
 		out.Components = map[string]int{}
 	}
-	user := infoOf(ctx).user
-	out.User, out.SignedIn, out.Write = user.Name, infoOf(ctx).signedIn, true
-	if s.config.Access != nil {
-		allowed, err := s.config.Access.Allows(ctx, user, access.Action{Verb: access.Update, Resource: "policies"})
-		if err != nil {
-			return nil, fail(ctx, err)
-		}
-		out.Write = allowed
+	out.User, out.SignedIn = infoOf(ctx).user.Name, infoOf(ctx).signedIn
+	if scope := scopeOf(ctx); scope != nil {
+		out.Namespaces = scope.Namespaces
+		out.Store.Message = "" // it may name an object of another namespace
+	}
+	var err error
+	out.Write, out.WriteNamespaces, err = s.writable(ctx)
+	if err != nil {
+		return nil, fail(ctx, err)
 	}
 	return &statusOutput{out}, nil
 }
@@ -277,17 +281,20 @@ func placed(p wire.ComponentPath) place {
 }
 
 // resolve returns the component that a path names. Without a namespace it is the one
-// of that name.
-func (s *Server) resolve(p place) (schemas.ComponentID, error) {
+// of that name in the caller's scope.
+func (s *Server) resolve(ctx context.Context, p place) (schemas.ComponentID, error) {
 	if p.namespaced {
 		return p.ComponentID, nil
 	}
-	namespaces := s.catalog.load().namespaces(p.Service, p.Component)
+	namespaces := s.known(ctx).namespaces(p.Service, p.Component)
 	if len(namespaces) > 1 {
 		return p.ComponentID, schemas.Errorf(schemas.CodeConflict, "component %s is in the namespaces %s: name one of them in the path", p, strings.Join(namespaces, ", "))
 	}
 	if len(namespaces) == 1 {
 		p.Namespace = namespaces[0]
+	}
+	if !scopeOf(ctx).Has(p.Namespace) {
+		return p.ComponentID, schemas.Errorf(schemas.CodeNotFound, "component %q: there is none in your namespaces", p.ComponentID)
 	}
 	return p.ComponentID, nil
 }
@@ -295,7 +302,7 @@ func (s *Server) resolve(p place) (schemas.ComponentID, error) {
 // forecasts and history
 
 func (s *Server) getForecast(ctx context.Context, has wire.Conditional, at place, of schemas.Resource) (*encoded, error) {
-	id, err := s.resolve(at)
+	id, err := s.resolve(ctx, at)
 	if err != nil {
 		return nil, fail(ctx, err)
 	}
@@ -306,11 +313,11 @@ func (s *Server) getForecast(ctx context.Context, has wire.Conditional, at place
 	if !ok {
 		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "component %q: there is no forecast of its %s", id, of))
 	}
-	return s.answer(has, a.Body, "f"+strconv.FormatUint(a.Number, 10)), nil
+	return s.answer(has, a.Body, scopedTag(ctx, "f"+strconv.FormatUint(a.Number, 10), id)), nil
 }
 
 func (s *Server) getHistory(ctx context.Context, has wire.Conditional, at place, asked wire.Stretch) (*encoded, error) {
-	id, err := s.resolve(at)
+	id, err := s.resolve(ctx, at)
 	if err != nil {
 		return nil, fail(ctx, err)
 	}
@@ -341,7 +348,7 @@ func (s *Server) getHistory(ctx context.Context, has wire.Conditional, at place,
 	if alone != nil {
 		tag += string(alone.Policy.Mode)
 	}
-	return s.answer(has, bytes.Clone(a.Body), tag), nil
+	return s.answer(has, bytes.Clone(a.Body), scopedTag(ctx, tag, id)), nil
 }
 
 // decisions
@@ -359,7 +366,7 @@ type decisionsInput struct {
 }
 
 func (s *Server) listDecisions(ctx context.Context, in *decisionsInput) (*encoded, error) {
-	q := view.DecisionQuery{Service: in.Service, Component: in.Component, Reason: schemas.Reason(in.Reason), From: in.From, To: in.To, Limit: in.Limit, Summary: in.Summary}
+	q := view.DecisionQuery{Service: in.Service, Component: in.Component, Reason: schemas.Reason(in.Reason), From: in.From, To: in.To, Limit: in.Limit, Summary: in.Summary, Scope: scopeOf(ctx)}
 	if in.Namespace != "" {
 		q.Namespace = &in.Namespace
 		if in.Namespace == noNamespace {
@@ -367,7 +374,7 @@ func (s *Server) listDecisions(ctx context.Context, in *decisionsInput) (*encode
 		}
 	} else if in.Service != "" && in.Component != "" {
 		// One component, where its name says which: then its place is looked up.
-		if found := s.catalog.load().namespaces(in.Service, in.Component); len(found) == 1 {
+		if found := s.known(ctx).namespaces(in.Service, in.Component); len(found) == 1 {
 			q.Namespace = &found[0]
 		}
 	}
@@ -450,7 +457,7 @@ type accuracyOutput struct {
 }
 
 func (s *Server) getAccuracy(ctx context.Context, in *accuracyInput) (*accuracyOutput, error) {
-	basis, points, components := s.config.View.Accuracy()
+	basis, points, components := s.config.View.AccuracyIn(scopeOf(ctx))
 	asked := question("accuracy", string(basis), in.Sort)
 	closer, judged := 0, 0
 	for i := range components {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/singleflight"
@@ -38,11 +39,14 @@ type Cache struct {
 	rights   *lru.Cache
 	limits   *lru.Cache // of *rate.Limiter, by address
 	asking   singleflight.Group
+
+	searching sync.Mutex
+	searches  *lru.Cache // of *search, by user and right
 }
 
 // NewCache returns a cache in front of a reviewer.
 func NewCache(r Reviewer, c clock.PassiveClock) *Cache {
-	return &Cache{reviewer: r, clock: c, tokens: lru.New(entries), known: lru.New(entries), rights: lru.New(entries), limits: lru.New(entries)}
+	return &Cache{reviewer: r, clock: c, tokens: lru.New(entries), known: lru.New(entries), rights: lru.New(entries), limits: lru.New(entries), searches: lru.New(searches)}
 }
 
 // remembered is an answer, valid until an instant.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -138,6 +139,8 @@ type DecisionQuery struct {
 	Summary bool
 	// After is the end of the page before.
 	After Position
+	// Scope limits the decisions to some namespaces. A [Position] then counts only those.
+	Scope *Scope
 }
 
 // Position is a place in the list of all decisions: from the newest run to the oldest and,
@@ -220,10 +223,15 @@ func (v *View) decisions(ctx context.Context, q DecisionQuery, encode func([]byt
 // in natural order.
 func (v *View) some(s *set, q *DecisionQuery) []int32 {
 	if q.Namespace == nil || q.Service == "" || q.Component == "" {
-		return s.natural
+		if q.Scope == nil {
+			return s.natural
+		}
+		return slices.DeleteFunc(slices.Clone(s.natural), func(i int32) bool {
+			return !q.Scope.Has(v.names.name(s.decisions[i].component).Namespace)
+		})
 	}
 	i, ok := v.place(s, schemas.ComponentID{Namespace: *q.Namespace, Service: q.Service, Component: q.Component})
-	if !ok {
+	if !ok || !q.Scope.Has(*q.Namespace) {
 		return nil
 	}
 	return []int32{int32(i)}

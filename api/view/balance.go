@@ -57,10 +57,12 @@ type BalanceQuery struct {
 	Namespace, Service, Component string
 	// Day selects the day of the components. The zero time means the last one.
 	Day time.Time
+	// Scope limits components and totals to some namespaces.
+	Scope *Scope
 }
 
 func (q *BalanceQuery) selects(id schemas.ComponentID) bool {
-	return (q.Namespace == "" || q.Namespace == id.Namespace || q.Namespace == wire.NoNamespace && id.Namespace == "") &&
+	return q.Scope.Has(id.Namespace) && (q.Namespace == "" || q.Namespace == id.Namespace || q.Namespace == wire.NoNamespace && id.Namespace == "") &&
 		(q.Service == "" || q.Service == id.Service) && (q.Component == "" || q.Component == id.Component)
 }
 

@@ -123,6 +123,8 @@ type SavingsQuery struct {
 	// ByService lists services instead of namespaces.
 	ByService bool
 	Prices    wire.Prices
+	// Scope limits items and totals to some namespaces.
+	Scope *Scope
 }
 
 // Savings returns what self-scaling has saved and cost, with all items.
@@ -172,7 +174,7 @@ func (v *View) Savings(q SavingsQuery) wire.Savings {
 // query does not select the service.
 func (v *View) items(q SavingsQuery) (map[schemas.ComponentID]*byMode, func(service uint32) *byMode) {
 	items, known := map[schemas.ComponentID]*byMode{}, map[uint32]*byMode{}
-	names := BalanceQuery{Namespace: q.Namespace, Service: q.Service}
+	names := BalanceQuery{Namespace: q.Namespace, Service: q.Service, Scope: q.Scope}
 	return items, func(service uint32) *byMode {
 		item, ok := known[service]
 		if ok {

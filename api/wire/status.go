@@ -11,12 +11,15 @@ type Status struct {
 	Simulated bool      `json:"simulated,omitempty" doc:"Whether cluster and clock are simulated, as in a demonstration"`
 	User      string    `json:"user,omitempty" doc:"The name of the caller; absent if the server does not ask for it"`
 	SignedIn  bool      `json:"signedIn,omitempty" doc:"Whether the caller is known by a login, and not by a token"`
-	Write     bool      `json:"write" doc:"Whether the caller may change policies and start runs"`
+	Write     bool      `json:"write" doc:"Whether the caller may change the policies of all namespaces, and start runs"`
 	Freshness Freshness `json:"freshness"`
 	Store     Store     `json:"store"`
 	// Components counts the components by their mode.
 	Components map[string]int `json:"components" nullable:"false" doc:"The number of components in each mode"`
 	Paused     *bool          `json:"paused,omitempty" doc:"Whether the whole installation is paused; absent if it cannot be"`
+
+	Namespaces      []string `json:"namespaces,omitempty" doc:"The namespaces that the caller sees; absent if the caller sees all"`
+	WriteNamespaces []string `json:"writeNamespaces,omitempty" doc:"The namespaces whose policies the caller may change; absent if there are none, or if write is true"`
 }
 
 // Clock has the speed of a simulated clock.

@@ -70,9 +70,10 @@ function App() {
 function Header({tab, status, changed}) {
   return html`<header class="top">
     <a class="brand" href="#/components"><${Mark} /><span>self-scaling</span></a>
-    <nav aria-label="Main">${tabs.map(([id, name]) => html`<a key=${id} href=${`#/${id}`} aria-current=${tab === id ? 'page' : undefined}>${name}</a>`)}</nav>
+    <nav aria-label="Main">${tabs.filter(([id]) => id !== 'runs' || !status?.namespaces).map(([id, name]) => html`<a key=${id} href=${`#/${id}`} aria-current=${tab === id ? 'page' : undefined}>${name}</a>`)}</nav>
     <div class="status">
-      ${status && !status.write && html`<${Badge} title="You may look, but not change anything">Read only<//>`}
+      ${status?.namespaces && html`<${Badge} title=${`You see only ${status.namespaces.join(', ')}`}>${format.count(status.namespaces.length, 'namespace')}<//>`}
+      ${status && !status.write && !status.writeNamespaces && html`<${Badge} title="You may look, but not change anything">Read only<//>`}
       <${Pause} paused=${status?.paused} changed=${changed} />
       <${Freshness} status=${status} />
       <${Clock} status=${status} />

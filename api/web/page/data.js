@@ -7,7 +7,7 @@ import {instant} from './format.js';
 
 // The server's clock. It is not the browser's: a browser may be wrong, and a
 // demonstration has a time of its own.
-const server = {at: null, seen: 0, speed: 1, simulated: false, reachable: true, write: false};
+const server = {at: null, seen: 0, speed: 1, simulated: false, reachable: true, write: false, limited: false, writeNamespaces: []};
 const listeners = new Set();
 const changed = () => listeners.forEach(f => f());
 
@@ -37,7 +37,11 @@ export function setStatus(status) {
   const before = server.at && now();
   Object.assign(server, {at: instant(status.now), seen: performance.now(), speed: status.speed, simulated: status.simulated || status.speed > 1});
   const jumped = !before || Math.abs(server.at - before) > 2000;
-  if (jumped || server.write !== status.write || server.paused !== status.paused) {
+  const limited = Boolean(status.namespaces);
+  const writeNamespaces = status.writeNamespaces ?? [];
+  const permissionsChanged = server.write !== status.write || server.limited !== limited || server.writeNamespaces.join() !== writeNamespaces.join();
+  if (jumped || permissionsChanged || server.paused !== status.paused) {
+    Object.assign(server, {limited, writeNamespaces});
     server.paused = status.paused;
     server.write = status.write;
     changed();
@@ -69,8 +73,8 @@ export function useNow(period = 1000) {
   return value;
 }
 
-// useServer returns whether the API answers (reachable) and whether the reader
-// may change anything (write).
+// useServer returns whether the API answers (reachable), whether the reader may
+// change everything (write), and whether they see only some namespaces (limited).
 export function useServer() {
   const [, update] = useState(0);
   useEffect(() => {
@@ -79,6 +83,13 @@ export function useServer() {
     return () => listeners.delete(f);
   }, []);
   return server;
+}
+
+// useWrite returns whether the reader may change the policies of a namespace or,
+// without one, those of all.
+export function useWrite(namespace) {
+  const {write, writeNamespaces} = useServer();
+  return write || writeNamespaces.includes(namespace);
 }
 
 // What was fetched last, so that going back shows something at once.

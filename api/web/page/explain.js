@@ -5,7 +5,7 @@ import {html} from './lib.js';
 import * as client from './client.js';
 import * as format from './format.js';
 import * as words from './words.js';
-import {now, useQuery} from './data.js';
+import {now, useQuery, useServer} from './data.js';
 import {Ago, Badge, Empty, Loaded, Time} from './ui.js';
 import {useSettings} from './settings.js';
 
@@ -30,6 +30,7 @@ export function Why({id, time}) {
 // Explanation ends in the present floor if it is given the component.
 export function Explanation({decision, c}) {
   const {zone} = useSettings();
+  const {limited} = useServer();
   const steps = words.explain(decision, zone, c?.mode, c?.liveFloor);
   if (c) steps.push(words.floor(c, zone));
   return html`<div class="explanation">
@@ -42,7 +43,7 @@ export function Explanation({decision, c}) {
       <div class="fact"><dt>${format.instant(decision.expires) < now() ? 'Expired' : 'Expires'}</dt><dd><${Ago} at=${decision.expires} /></dd></div>
       ${decision.forecasters && html`<div class="fact"><dt>Forecast by</dt><dd>${Object.entries(decision.forecasters).map(([r, f]) => `${words.forecaster(f)} (${format.resourceName(r)})`).join(', ')}</dd></div>`}
       ${decision.model && html`<div class="fact"><dt>Model</dt><dd><code title=${decision.model}>${decision.model.slice(0, 12)}</code></dd></div>`}
-      ${decision.run && html`<div class="fact"><dt>Run</dt><dd><a href=${`#/runs/${encodeURIComponent(decision.run)}`}>${decision.run}</a></dd></div>`}
+      ${decision.run && !limited && html`<div class="fact"><dt>Run</dt><dd><a href=${`#/runs/${encodeURIComponent(decision.run)}`}>${decision.run}</a></dd></div>`}
     </dl>
     ${decision.message && html`<details class="as-table"><summary>As it is recorded</summary><p>${decision.message}</p></details>`}
   </div>`;

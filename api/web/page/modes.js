@@ -5,7 +5,7 @@ import * as client from './client.js';
 import * as model from './model.js';
 import * as words from './words.js';
 import {count} from './format.js';
-import {useServer} from './data.js';
+import {useWrite} from './data.js';
 import {Badge, Choice, Dialog, toast} from './ui.js';
 
 const options = Object.entries(words.modes).map(([value, title]) => ({value, title, class: `mode-${value.toLowerCase()}`}));
@@ -14,7 +14,7 @@ const options = Object.entries(words.modes).map(([value, title]) => ({value, tit
 // a component or, given a service, of all that belongs to it. Where they differ,
 // none is pressed. changed is called once a mode has changed.
 export function ModeSwitch({components, service, name, changed, small}) {
-  const {write} = useServer();
+  const write = useWrite(components[0]?.id.namespace);
   const [asked, ask] = useState(null);
   const modes = new Set(components.map(c => c.mode));
   const value = modes.size === 1 ? [...modes][0] : null;

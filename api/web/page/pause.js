@@ -3,15 +3,16 @@
 import {html, useState} from './lib.js';
 import * as client from './client.js';
 import * as model from './model.js';
-import {useServer} from './data.js';
+import {useServer, useWrite} from './data.js';
 import {Dialog, toast} from './ui.js';
 
 // Pause is the button that pauses or resumes the service of the component id or,
 // without one, all services. changed is called afterwards.
 export function Pause({id, paused, changed}) {
   const server = useServer();
+  const write = useWrite(id?.namespace);
   const [asked, ask] = useState(null);
-  if (!server.write || server.paused === undefined || (id && server.paused)) return null;
+  if (!write || server.paused === undefined || (id && server.paused)) return null;
   const name = id ? `service ${id.service}` : 'all services';
   // What the dialog has asked holds, also if somebody else is faster.
   const verb = asked?.verb ?? (paused ? 'Resume' : 'Pause');

@@ -7,7 +7,7 @@ import * as format from '../format.js';
 import * as model from '../model.js';
 import * as words from '../words.js';
 import {Chart, Table} from '../chart.js';
-import {useGet} from '../data.js';
+import {useGet, useServer} from '../data.js';
 import {useSettings} from '../settings.js';
 import {Badge, Empty, Fact, Heading, Loaded, Time} from '../ui.js';
 
@@ -21,14 +21,15 @@ const worst = 100;
 
 export function Accuracy() {
   const query = useGet(client.query('accuracy', {sort: 'error', limit: worst}));
-  const models = useGet('models');
+  const {limited} = useServer(); // the models are those of all namespaces
+  const models = useGet(limited ? null : 'models');
   return html`
     <${Heading}>Accuracy<//>
     <p class="lead">${bases[query.data?.basis] ?? ''} The yardstick is to repeat what was a day ago. Below 1, the forecasts were closer.</p>
     <${Loaded} query=${query} what="The accuracy" rows=${6}>${data => data.points.length === 0
       ? html`<div class="card"><${Empty} title="Nothing to compare yet">A forecast can be judged once what it forecast has happened.<//></div>`
       : html`<${Summary} data=${data} /><${Over} data=${data} />`}<//>
-    <${Loaded} query=${models} what="The models" rows=${3}>${data => html`<${Models} data=${data} />`}<//>
+    ${!limited && html`<${Loaded} query=${models} what="The models" rows=${3}>${data => html`<${Models} data=${data} />`}<//>`}
     ${query.data?.components.length > 0 && html`<${PerComponent} items=${query.data.components} />`}`;
 }
 

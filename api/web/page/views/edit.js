@@ -7,7 +7,7 @@ import * as format from '../format.js';
 import * as model from '../model.js';
 import * as words from '../words.js';
 import {settings as docs} from '../policy.js';
-import {useQuery, useServer} from '../data.js';
+import {useQuery, useWrite} from '../data.js';
 import {Dialog, Loading, toast} from '../ui.js';
 
 // numbers are the settings that are a number, with what is shown where none is set.
@@ -36,7 +36,7 @@ export function Edit({c, changed, close}) {
 
 function Form({c, path, known, changed, close}) {
   const own = known.body.settings;
-  const {write} = useServer();
+  const write = useWrite(c.id.namespace);
   const [form, setForm] = useState(() => ({
     ...Object.fromEntries(numbers.map(n => [n.name, own[n.name] ?? ''])),
     protection: own.protection ?? '', tuning: own.tuning ?? '', announced: own.announced ?? null, ignored: own.ignored ?? null,

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -57,6 +58,8 @@ func serveUI(ctx context.Context, o cli.UIOptions, c cli.Console, clock clock.Pa
 	permission := "You can read, but not change settings."
 	if status.Write {
 		permission = "You can read and change settings."
+	} else if len(status.WriteNamespaces) > 0 {
+		permission = "You can read, and change the settings in " + strings.Join(status.WriteNamespaces, ", ") + "."
 	}
 	fmt.Fprintf(c.Out, "The web UI of %s is at %s\n%s Press Ctrl+C to stop.\n", installation.target, local+proxy.home, permission)
 	if !o.NoBrowser {

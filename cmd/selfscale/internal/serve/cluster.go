@@ -38,6 +38,9 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
+// reviewQPS limits the reviews of tokens and permissions a second.
+const reviewQPS = 200
+
 // clusterWorld returns the environment for a Kubernetes cluster.
 func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 	entries, err := defaults.Parse(o.Defaults)
@@ -81,8 +84,13 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		admission: admission.Check(client, o.Webhook, scope.Namespaces...),
 	}
 	if o.Auth == cli.AuthKubernetes {
-		w.access = access.NewCache(accesskubernetes.New(client.Dynamic, client.TokenKeys, o.Audience), clock.RealClock{})
-		if w.login, err = pagelogin.New(o.Page.Login, accesskubernetes.New(client.Dynamic, nil, ""), log); err != nil {
+		// The reviews of callers must not use up the requests that write floors.
+		reviewing, err := client.WithLimit(reviewQPS)
+		if err != nil {
+			return nil, err
+		}
+		w.access = access.NewCache(accesskubernetes.New(reviewing.Dynamic, client.TokenKeys, o.Audience), clock.RealClock{})
+		if w.login, err = pagelogin.New(o.Page.Login, accesskubernetes.New(reviewing.Dynamic, nil, ""), log); err != nil {
 			return nil, err
 		}
 	}
