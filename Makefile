@@ -11,7 +11,7 @@ CYCLONEDX := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.17.0
 
 # The build tags of all tests.
-TAGS := apiserver,closedloop,compat,demo,e2e,gitops,load,measure,minio,page,prometheus,release,report,schemathesis
+TAGS := apiserver,closedloop,compat,demo,e2e,gitops,load,measure,minio,nginx,page,prometheus,release,report,schemathesis
 
 # The modules that make lint checks.
 LINTED ?= . test/gitops charts/images
@@ -31,7 +31,7 @@ E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling
+.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-nginx
 
 ##@ Everyday
 
@@ -87,6 +87,9 @@ test-gitops: ## deploy under a floor with kubectl, Helm and Flux, on an API serv
 
 test-minio: ## run the store's suite against a real MinIO server
 	$(GO) test -count=1 -timeout 30m -tags minio -v ./test/minio/...
+
+test-nginx: ## log in with 200 groups through Debian's nginx, with its default buffers
+	nginx="$$(command -v nginx >/dev/null || $(GO) run ./test/cluster nginx)" && PATH="$${nginx:+$$nginx:}$$PATH" $(GO) test -count=1 -tags nginx -run Nginx ./cmd/internal/login
 
 test-page: ## drive the web UI in Chromium (installed if missing on Debian); screenshots go to SHOTS=bin/page
 	@.ci/need chromium

@@ -13,6 +13,7 @@
 //	go run ./test/cluster keda    # add KEDA, with its metrics server and webhook
 //	go run ./test/cluster model   # add the image of a simulated vLLM
 //	go run ./test/cluster prometheus  # fetch Debian's Prometheus and VictoriaMetrics, and print a PATH with them
+//	go run ./test/cluster nginx   # fetch the nginx of Debian, and print its folder
 //	go run ./test/cluster kill D  # kill one of the daemons, as kubelet, for tests of faults
 //	go run ./test/cluster node    # start what does not run of the node
 //	go run ./test/cluster down    # stop everything and remove it, but for the cache
@@ -57,7 +58,7 @@ func main() {
 
 func runCommand(ctx context.Context, args []string) error {
 	if len(args) == 0 || args[0] != "path" && len(args) != map[bool]int{true: 2, false: 1}[args[0] == "kill"] {
-		return errors.New("usage: cluster up|images|reproduce|build|path [PROGRAM...]|kwok|keda|model|prometheus|kill DAEMON|node|down|env|kubeconfig|explain")
+		return errors.New("usage: cluster up|images|reproduce|build|path [PROGRAM...]|kwok|keda|model|prometheus|nginx|kill DAEMON|node|down|env|kubeconfig|explain")
 	}
 	c, err := newCluster(os.Getenv("ARGO"))
 	if err != nil {
@@ -90,6 +91,12 @@ func runCommand(ctx context.Context, args []string) error {
 			_, err = fmt.Println(dir)
 		}
 		return err
+	case "nginx":
+		dir, err := c.box.nginx(ctx)
+		if err == nil {
+			_, err = fmt.Println(dir)
+		}
+		return err
 	case "kill":
 		return c.daemon(args[1]).kill()
 	case "node":
@@ -105,7 +112,7 @@ func runCommand(ctx context.Context, args []string) error {
 		_, err := fmt.Println(c.kubeconfig())
 		return err
 	}
-	return fmt.Errorf("unknown command %q: it is one of up, images, reproduce, build, path, kwok, keda, model, prometheus, kill, node, down, env, kubeconfig, explain", args[0])
+	return fmt.Errorf("unknown command %q: it is one of up, images, reproduce, build, path, kwok, keda, model, prometheus, nginx, kill, node, down, env, kubeconfig, explain", args[0])
 }
 
 // A cluster is where the cluster's parts are.

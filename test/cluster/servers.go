@@ -29,6 +29,22 @@ func (b toolbox) servers(ctx context.Context) (string, error) {
 	return strings.Join(dirs, string(os.PathListSeparator)), nil
 }
 
+// nginx returns a folder for the PATH with the nginx of this Debian.
+func (b toolbox) nginx(ctx context.Context) (string, error) {
+	dir := filepath.Join(b.dir, "nginx-debian")
+	programs := filepath.Join(dir, "usr", "sbin")
+	if _, err := os.Stat(dir); err == nil {
+		return programs, nil
+	}
+	return programs, b.aside(func(tmp string) error {
+		root, err := extractDebian(ctx, tmp, "", "nginx")
+		if err != nil {
+			return err
+		}
+		return os.Rename(root, dir)
+	})
+}
+
 // unpack keeps packages of Debian in the cache, and returns the folder of their programs.
 func (b toolbox) unpack(ctx context.Context, name, suite string, packages ...string) (string, error) {
 	dir := filepath.Join(b.dir, name)

@@ -3,6 +3,7 @@
 package page
 
 import (
+	"crypto/rand"
 	"fmt"
 	"os/exec"
 	"strings"
@@ -54,7 +55,11 @@ subjects: [{kind: Group, name: shop-team}]
 	const button = "Sign in with your cluster account"
 	p.open(w.url)
 	p.sees(button)
-	provider.QueueUser(member("shop-team"))
+	jane := member("shop-team")
+	for range 200 { // so many that the browser has to collect the session in several cookies
+		jane.Groups = append(jane.Groups, rand.Text())
+	}
+	provider.QueueUser(jane)
 	p.click("button", button)
 
 	p.sees("checkout")

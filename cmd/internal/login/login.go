@@ -1,8 +1,8 @@
 // Package login lets people log in to the web page through the OIDC provider of the cluster.
 //
 // The flow is that of an authorization code with PKCE. The cluster says whom the ID token belongs to.
-// The token is then dropped, because it would work against the cluster itself: the browser gets a sealed
-// cookie with the user and the groups. Servers keep no state, so any replica can answer.
+// The token is then dropped, because it would work against the cluster itself: the browser gets sealed
+// cookies with the user and the groups. Servers keep no state, so any replica can answer.
 package login
 
 import (
@@ -162,6 +162,10 @@ func (l *login) Begin(w http.ResponseWriter, r *http.Request) {
 
 // Finish implements [api.Login].
 func (l *login) Finish(w http.ResponseWriter, r *http.Request) {
+	if r.FormValue(restParameter) != "" {
+		l.continueSession(w, r)
+		return
+	}
 	var b begun
 	name := "login-" + r.FormValue("state")
 	if !l.cookies.get(r, name, &b) {
@@ -184,12 +188,7 @@ func (l *login) Finish(w http.ResponseWriter, r *http.Request) {
 		l.refuse(w, http.StatusForbidden, "the cluster has not accepted the ID token of client "+l.client.ClientID, err)
 		return
 	}
-	if err := l.cookies.set(w, "session", user, session); err != nil {
-		l.refuse(w, http.StatusInternalServerError, fmt.Sprintf("a user with %d groups does not fit into a cookie", len(user.Groups)), err)
-		return
-	}
-	l.log.Info("logged in", "user", user.Name)
-	http.Redirect(w, r, l.page.String()+"#"+b.View, http.StatusSeeOther)
+	l.startSession(w, r, user, b.View)
 }
 
 // token returns the ID token for the answer of the provider.
@@ -214,18 +213,6 @@ func (l *login) token(r *http.Request, b begun) (string, error) {
 		return "", errors.New("the ID token is that of another login")
 	}
 	return raw, nil
-}
-
-// End implements [api.Login].
-func (l *login) End(w http.ResponseWriter, _ *http.Request) {
-	l.cookies.remove(w, "session")
-	w.WriteHeader(http.StatusNoContent)
-}
-
-// User implements [api.Login].
-func (l *login) User(r *http.Request) (u access.User, ok bool) {
-	ok = l.cookies.get(r, "session", &u)
-	return u, ok
 }
 
 func (l *login) refuse(w http.ResponseWriter, status int, why string, err error) {
