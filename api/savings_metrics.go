@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -39,7 +40,7 @@ func (m *savingsMetrics) Collect(ch chan<- prometheus.Metric) {
 		by = "namespace"
 	}
 	for _, days := range []int{7, 30, 90} {
-		all := m.server.savings(SavingsChoice{Days: days, By: by})
+		all := m.server.savings(context.Background(), SavingsChoice{Days: days, By: by})
 		if all.Loading {
 			return
 		}
