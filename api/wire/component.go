@@ -149,6 +149,7 @@ type Policy struct {
 	MaxWait    schemas.Duration `json:"maxWait,omitempty" doc:"The time for which work may wait, if it is stated"`
 	MetricKind string           `json:"metricKind,omitempty" doc:"What the metrics of the autoscaler measure, if it is stated: load or queue"`
 	Queue      string           `json:"queue,omitempty" doc:"The metric of the autoscaler that measures a queue"`
+	Defaults   string           `json:"defaults,omitempty" doc:"A digest of the entries of the defaults that select the component, which changes when they do"`
 
 	Announced schemas.Announcements  `json:"announced,omitempty" doc:"The announced floors"`
 	Ignored   schemas.IgnoredPeriods `json:"ignored,omitempty" doc:"The periods whose usage is not learned from"`
@@ -168,7 +169,7 @@ func NewPolicy(p *schemas.Policy) Policy {
 		Quantile: percent(p.Quantile), QuantileFrom: p.QuantileFrom, Protection: p.Protection, Budget: percent(p.Budget), Tuning: p.Tuning, MaxTarget: percent(p.MaxTarget), TunedTarget: percent(p.TunedTarget), TunedWindow: p.TunedWindow,
 		CPULimit: percent(p.CPULimit), Capacity: p.Capacity(schemas.CPU).String(),
 		LeadTime: p.LeadTime.String(), Hold: p.Hold.String(), MaxStep: p.MaxStep, ScaleUp: p.ScaleUp, Announced: p.Announced, Ignored: p.Ignored, CreateHPA: p.CreateHPA,
-		Load: p.Load, LoadPerPod: p.LoadPerPod, MaxWait: p.MaxWait, MetricKind: p.MetricKind, Queue: p.Queue,
+		Load: p.Load, LoadPerPod: p.LoadPerPod, MaxWait: p.MaxWait, MetricKind: p.MetricKind, Queue: p.Queue, Defaults: p.Defaults,
 	}
 }
 

@@ -42,6 +42,8 @@ type Decision struct {
 	Message          string                 `json:"message,omitempty" doc:"The reason, as a sentence"`
 	Expires          time.Time              `json:"expires" doc:"The time when the operator's own minReplicas returns, unless a run renews the floor"`
 	Applied          bool                   `json:"applied" doc:"Whether the floor was written to the cluster"`
+	Pending          bool                   `json:"pending,omitempty" doc:"Whether the run could not write the floor, so that the controller goes on trying"`
+	HeldUntil        time.Time              `json:"heldUntil,omitzero" required:"false" doc:"With the reason TrafficCollapsed, the time until which the floor does not fall"`
 }
 
 // Demand is the number of replicas that one resource needs in the window of a decision.
@@ -178,7 +180,7 @@ func NewDecision(d *schemas.Decision) Decision {
 		Component: ComponentID(d.Component), Time: d.Time, Run: d.Run, Policy: &policy, Profile: d.Profile, Formula: string(d.Formula), Model: d.Model,
 		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau), Shortage: (*Shortage)(d.Shortage), Incidents: d.Incidents,
 		From: d.From, To: d.To, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince,
-		MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Reason: d.Reason, Message: d.Message, Expires: d.Expires, Applied: d.Applied, Replay: d.Replay, Advice: d.Advice, AdviceCommand: d.AdviceCommand,
+		MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Reason: d.Reason, Message: d.Message, Expires: d.Expires, Applied: d.Applied, Pending: d.Pending, HeldUntil: d.HeldUntil, Replay: d.Replay, Advice: d.Advice, AdviceCommand: d.AdviceCommand,
 	}
 	for r, g := range d.Histories {
 		if w.Histories == nil {

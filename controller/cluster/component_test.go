@@ -504,7 +504,7 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxRe
 	}
 	want := map[string][]string{
 		"HorizontalPodAutoscaler/ours":   {"autoscaling.keda.sh/paused", "note", "self-scaling.github.io/owned", "team"},
-		"HorizontalPodAutoscaler/theirs": {"autoscaling.keda.sh/paused", "self-scaling.github.io/owned"},
+		"HorizontalPodAutoscaler/theirs": {"autoscaling.keda.sh/paused", "self-scaling.github.io/owned", "team"}, // a selector may name any label
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("annotations and labels (-want +got):\n%s", diff)

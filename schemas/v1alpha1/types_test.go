@@ -204,7 +204,7 @@ func TestTheSchemaHasTheFieldsOfTheType(t *testing.T) {
 			Note: "n", Names: []v1alpha1.GivenName{{Name: "web", Target: "t", Instance: "i"}},
 			Conditions: []metav1.Condition{{Type: "Ready", Status: "True", ObservedGeneration: 1, LastTransitionTime: when, Reason: "r", Message: "m"}},
 			Components: []v1alpha1.ComponentStatus{{Name: "web", Mode: schemas.Auto, Target: "t", Floor: &one, Applied: true, Expires: &when,
-				Reason: "r", Message: "m", LiveMessage: "l", Warning: "w", Budget: "b", Advice: "a", NextFloor: "n", LastForecast: &when, Accuracy: map[schemas.Resource]int32{schemas.CPU: 1}}},
+				Reason: "r", Message: "m", LiveMessage: "l", Warning: "w", Budget: "b", ReadyForAuto: true, Promotion: "p", Advice: "a", NextFloor: "n", LastForecast: &when, Accuracy: map[schemas.Resource]int32{schemas.CPU: 1}}},
 		},
 	}
 	data, err := json.Marshal(full)
