@@ -26,11 +26,15 @@ var version string
 
 func programVersion() string { return command.Version(version) }
 
+// usualBytes is the memory of Go from which on the controller gives back at once what a listing of all pods has left.
+const usualBytes = 64 << 20
+
 func main() {
 	memory.Limit()
 	memory.Spare()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	memory.Within(ctx, usualBytes)
 	os.Exit(Main(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 

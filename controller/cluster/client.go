@@ -58,6 +58,7 @@ type Client struct {
 	typed  rest.Interface
 
 	firstLeads *firstLeads
+	listing    chan struct{} // see [Client.takeTurn]
 }
 
 // Config returns the configuration and the HTTP client, for clients of other kinds.
@@ -127,7 +128,7 @@ func NewClient(config *rest.Config) (*Client, error) {
 }
 
 func newClient(config *rest.Config, web *http.Client) (c *Client, err error) {
-	c = &Client{config: config, web: web, firstLeads: &firstLeads{}}
+	c = &Client{config: config, web: web, firstLeads: &firstLeads{}, listing: make(chan struct{}, 1)}
 	if c.typed, err = newTyped(config, web); err == nil {
 		if c.Metadata, err = metadata.NewForConfigAndClient(config, web); err == nil {
 			c.Dynamic, err = dynamic.NewForConfigAndClient(config, web)

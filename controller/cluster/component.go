@@ -113,6 +113,7 @@ func (c *Client) Components(ctx context.Context, scope Scope) ([]*Component, err
 // ComponentsUnder is [Client.Components] for callers that have already listed the
 // autoscalers.
 func (c *Client) ComponentsUnder(ctx context.Context, scope Scope, scalers *Autoscalers) ([]*Component, error) {
+	defer c.takeTurn(ctx)()
 	w := newWorkloads(c, scalers)
 	all, err := w.find(ctx, scope)
 	if err != nil {

@@ -86,6 +86,7 @@ type Scaled struct {
 // deleted, and without those of jobs. It also returns all components that have pods or
 // are scaled to 0.
 func (c *Client) Pods(ctx context.Context, scope Scope) (pods []*Pod, components map[schemas.ComponentID]Scaled, err error) {
+	defer c.takeTurn(ctx)()
 	scalers, err := c.SharedAutoscalers(ctx, scope.Namespaces...)
 	if err != nil {
 		return nil, nil, err
@@ -222,4 +223,24 @@ func LeadTime(leads []time.Duration) time.Duration {
 	}
 	slices.Sort(leads)
 	return leads[int(math.Ceil(LeadQuantile*float64(len(leads))))-1]
+}
+
+// turnWait limits the wait for another listing, so that one which hangs costs no reading of usage.
+const turnWait = 15 * time.Second
+
+// takeTurn waits until the client lists all pods for nobody else, and returns what ends the turn. Such a listing
+// takes more memory than all that a controller keeps.
+func (c *Client) takeTurn(ctx context.Context) (end func()) {
+	if c.listing == nil {
+		return func() {}
+	}
+	timer := time.NewTimer(turnWait)
+	defer timer.Stop()
+	select {
+	case c.listing <- struct{}{}:
+		return func() { <-c.listing }
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return func() {}
 }
