@@ -91,7 +91,9 @@ func TestScale(t *testing.T) {
 	// The last pods may have waited so long for kwok that their measured start would allow no live floors.
 	r.kubectl(t, "apiVersion: self-scaling.github.io/v1alpha1\nkind: ScalingPolicy\nmetadata: {name: fleet}\nspec: {service: fleet, mode: Auto, createHPA: true, leadTime: 1m}\n",
 		"apply", "--namespace="+r.namespace, "--filename=-")
-	r.install(t, "controller.replicas=1", "api.enabled=false", "schedules.cycle.suspend=true", "schedules.train.suspend=true")
+	// The HPA controller keeps this node busy, so pods get little more CPU than they request.
+	r.install(t, "controller.replicas=1", "api.enabled=false", "schedules.cycle.suspend=true", "schedules.train.suspend=true",
+		"inference.resources.requests.cpu=500m", "controller.resources.requests.cpu=100m")
 	for i, limit := range []time.Duration{3 * time.Minute, time.Minute} {
 		t.Run([]string{"first cycle", "nothing has changed"}[i], func(t *testing.T) {
 			began := time.Now()
