@@ -24,6 +24,7 @@ import (
 	apiclient "github.com/self-scaling/self-scaling/api/client"
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/schemas"
 )
 
 var kwok = flag.String("kwok", "", "the `program` kwok")
@@ -156,6 +157,10 @@ func TestStandaloneWithAThousandWorkloads(t *testing.T) {
 		first := s.cycle(t)
 		check(t, is(f.floors(), size))
 		s.rest(t)
+		if left := time.Until(time.Now().Truncate(schemas.DefaultStep).Add(schemas.DefaultStep)); left < 2*time.Minute { // a scheduled cycle would count, too
+			time.Sleep(left + 5*time.Second)
+			s.rest(t)
+		}
 		stored := func() (mebibytes float64) {
 			f.files("", func(info fs.FileInfo) { mebibytes += float64((info.Size()+4095)/4096) / 256 })
 			return mebibytes
