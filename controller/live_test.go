@@ -8,7 +8,11 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/live"
 	"github.com/self-scaling/self-scaling/controller"
+	"github.com/self-scaling/self-scaling/forecast/nowcast"
+	"github.com/self-scaling/self-scaling/internal/learned"
+	"github.com/self-scaling/self-scaling/internal/minute"
 	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/store/models"
 )
 
 // readings are the same for all components.
@@ -62,4 +66,27 @@ func TestShadowShowsLiveFloorsAndWritesNone(t *testing.T) {
 	if s := w.cluster.published[0]; *s.Asked != 4 || s.Live.Replicas != 4 || len(w.cluster.live) > 0 {
 		t.Errorf("the status has the floor %d, and %v are written; want 4 and none", *s.Asked, w.cluster.live)
 	}
+}
+
+func TestLiveFloorsUseTheWeightsThatTheDecisionNames(t *testing.T) {
+	week := slices.Repeat([]float64{3, 3.2, 3.1}, 7*24*20)
+	w := newWorld(t, func(c *controller.Config) { c.Usage = &readings{week[:60], noon} })
+	fearful := *minute.Pretrained()
+	fearful[len(fearful)-nowcast.NumLevels] += 3 // the bias of the median
+	files, err := learned.Weights{web("web"): fearful.Encode()}.Put(t.Context(), w.store, noon)
+	if err == nil {
+		_, err = models.WriteWith(t.Context(), w.store, "train", "test", models.Trained{Shard: "00000", Model: &schemas.Model{From: noon.Add(-time.Hour), To: noon}}, nil, files)
+	}
+	if err == nil {
+		_, _, err = models.Accept(t.Context(), w.store, "train", "test", []string{"00000"})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.applied, w.live = true, live.Allow(schemas.SeriesOfMinutes(noon.AddDate(0, 0, -7), week), 100, 1, 10)
+	w.live.Models = 1
+	w.decide(schemas.FloorRaised, 2, "web", "cart")
+	w.turn("store", "live")
+	same(t, "with its own weights", int32(5), w.cluster.live[web("web")].Replicas)
+	same(t, "with the pretrained ones", int32(4), w.cluster.live[web("cart")].Replicas)
 }

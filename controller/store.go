@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/self-scaling/self-scaling/internal/learned"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/daily"
@@ -24,9 +25,10 @@ type facts struct {
 	backfill    samples.Backfill
 	head        uint64 // number of the head that has the decisions
 	decisions   map[schemas.ComponentID]*schemas.Decision
-	models      uint64 // number of the head of the accepted models
-	held        bool   // the accepted models must not be replaced
-	daily       uint64 // number of the head of the newest daily table
+	weights     learned.Cache // that the decisions name
+	models      uint64        // number of the head of the accepted models
+	held        bool          // the accepted models must not be replaced
+	daily       uint64        // number of the head of the newest daily table
 	judged      time.Time
 	unfinished  bool                                               // that table lacks the results of some components
 	accuracy    map[schemas.ComponentID]map[schemas.Resource]int32 // of the day that ends at judged, in percent
@@ -146,6 +148,12 @@ func (c *Controller) readDecisions(ctx context.Context, store *artifact.Store, f
 	f.head, f.decisions = head.Number, make(map[schemas.ComponentID]*schemas.Decision, len(set.Decisions))
 	for i := range set.Decisions {
 		f.decisions[set.Decisions[i].Component] = &set.Decisions[i]
+	}
+	for id, d := range f.decisions {
+		if err := f.weights.Attach(ctx, store, id, d.Live); err != nil {
+			c.config.Logger.WarnContext(ctx, "real-time floors use the pretrained weights until the next decisions", "error", err.Error())
+			break
+		}
 	}
 	return true, nil
 }

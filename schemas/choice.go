@@ -56,7 +56,7 @@ type Choice struct {
 	IdleCPU float64 `json:"idleCPU,omitempty"`
 	// Larger says what a larger budget would have bought. It is nil if that is hardly anything.
 	Larger *LargerBudget `json:"largerBudget,omitempty"`
-	// Timetable is for the live floors. It is nil if no bursts come at fixed minutes.
+	// Timetable is only in the choices of earlier releases. It is no longer used.
 	Timetable *Timetable `json:"timetable,omitempty"`
 	// Worse says how the component was worse off for a week than with its autoscaler alone,
 	// if that was the case. Floor and Best are then more careful than the replay suggests.

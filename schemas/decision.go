@@ -204,6 +204,9 @@ type Decision struct {
 	Shortage *Shortage `json:"shortage,omitempty"`
 	// Incidents are the periods that the run has ignored because they were far above all other days.
 	Incidents IgnoredPeriods `json:"incidents,omitempty"`
+	// IdleCPU is that of the nightly choice. The training subtracts it for each pod, so that it learns nothing
+	// from the pods of our own floors.
+	IdleCPU float64 `json:"idleCPU,omitempty"`
 	// Budget is the state of the budget. It is nil if the pods of the component were never measured.
 	Budget *BudgetAccount `json:"budget,omitempty"`
 	// Clamps holds the limits applied, in order: to the largest demand or, where

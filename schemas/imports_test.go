@@ -49,7 +49,7 @@ var ours = map[string][]string{
 
 	"store":          {"schemas", "schemas/columnar", "store/artifact"},
 	"store/artifact": {"schemas", "store/artifact/..."},
-	"store/models":   {"schemas", "store/artifact", "forecast/network"},
+	"store/models":   {"schemas", "store/artifact", "forecast/network", "forecast/pretrained"},
 
 	"workflows":        {"schemas"},
 	"workflows/record": {"schemas", "workflows", "store/artifact"},
@@ -69,26 +69,30 @@ var ours = map[string][]string{
 	"autoscaler/replay":            {"schemas", "internal/floor", "autoscaler/replicas", "autoscaler/hpa"},
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/calendar", "forecast/pretrained"},
-	"autoscaler/balance":           {"schemas", "internal/startup", "internal/floor", "schemas/columnar", "autoscaler/framework", "autoscaler/internal/budget", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "store/..."},
-	"autoscaler/internal":          {"schemas", "forecast/nowcast"},
-	"autoscaler/live":              {"schemas", "autoscaler/internal/timetable", "autoscaler/replicas", "forecast/nowcast", "forecast/pretrained"},
-	"autoscaler/tuning":            {"schemas", "internal/startup", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
+	"autoscaler/balance":           {"schemas", "internal/startup", "internal/learned", "internal/floor", "schemas/columnar", "autoscaler/framework", "autoscaler/internal/budget", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "store/..."},
+	"autoscaler/internal":          {"schemas"},
+	"autoscaler/live":              {"schemas", "internal/minute", "autoscaler/replicas", "forecast/nowcast"},
+	"autoscaler/tuning":            {"schemas", "internal/startup", "internal/learned", "internal/minute", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
 	"internal/startup":   {"schemas"},
 	"internal/floor":     {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
 	"internal/defaults":  {"schemas"},
 	"internal/promotion": {"schemas", "autoscaler/tuning", "store/artifact", "store/daily"},
 
+	// The network for real-time floors links no Gorgonia, because the controller runs it.
+	"internal/minute":  {"schemas", "internal/minute", "forecast/nowcast", "forecast/pretrained/madeup", "forecast/traces"},
+	"internal/learned": {"schemas", "internal/minute", "store/..."},
+
 	// Steps never import each other: they meet in the store.
 	"jobs":           {"schemas", "workflows", "store/artifact"},
 	"jobs/collector": {"schemas", "schemas/columnar", "store/...", "jobs"},
 	"jobs/dataset":   {"schemas", "schemas/columnar", "store/...", "jobs"},
-	"jobs/trainer":   {"schemas", "schemas/columnar", "store/...", "jobs", "forecast/calendar", "forecast/train"},
+	"jobs/trainer":   {"schemas", "schemas/columnar", "store/...", "jobs", "forecast/calendar", "forecast/fit", "forecast/train", "internal/learned", "internal/minute"},
 	"jobs/review":    {"schemas", "schemas/columnar", "store/...", "jobs", "autoscaler/balance", "autoscaler/tuning"},
-	"jobs/inference": {"schemas", "store/...", "jobs", "autoscaler/balance", "autoscaler/framework/...", "autoscaler/tuning"},
+	"jobs/inference": {"schemas", "internal/learned", "internal/minute", "store/...", "jobs", "autoscaler/balance", "autoscaler/framework/...", "autoscaler/tuning"},
 
 	// The loop, over interfaces: no client of a cluster.
-	"controller":              {"schemas", "internal/promotion", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
+	"controller":              {"schemas", "internal/learned", "internal/promotion", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
 	"controller/schedule":     {"schemas"},                                                       // arithmetic only
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// What was forecast against what came, read from the store.
@@ -112,8 +116,8 @@ var ours = map[string][]string{
 	"api/access":         {"schemas", "api/access"},
 	"api/delegate":       {"schemas", "workflows", "api/wire", "api/access"}, // what the API leaves to the controller
 	"api/rollback":       {"store/artifact", "store/models", "api/wire"},
-	"api/view":           {"schemas", "internal/floor", "schemas/columnar", "store/...", "api/wire", "autoscaler/balance", "forecast/pretrained", "autoscaler/replicas", "autoscaler/replay"}, // what steps left in the store
-	"api/wire":           {"schemas", "workflows"},                                                                                                                                            // the shapes, for whoever calls the API
+	"api/view":           {"schemas", "internal/learned", "internal/floor", "schemas/columnar", "store/...", "api/wire", "autoscaler/balance", "autoscaler/replicas", "autoscaler/replay"}, // what steps left in the store
+	"api/wire":           {"schemas", "workflows"},                                                                                                                                         // the shapes, for whoever calls the API
 
 	// Mains, and what needs more than one package, choose implementations;
 	// nothing imports them.

@@ -15,6 +15,12 @@ type Live struct {
 	// MaxReplicas is the highest live floor.
 	MaxReplicas int32  `json:"maxReplicas"`
 	Rhythm      Rhythm `json:"rhythm"`
+	// Models is the number of the entry of the models that has the component's own weights. It is 0 if the
+	// pretrained weights forecast.
+	Models uint64 `json:"models,omitempty"`
+	// Weights are those weights, encoded. They are not stored with the decision: whoever follows it reads
+	// them from the models. While they are empty, the pretrained weights forecast.
+	Weights string `json:"-"`
 }
 
 // Keep returns what stays of a live floor under a new decision. The floor before may be nil. The
@@ -65,7 +71,9 @@ type Rhythm struct {
 	// NearRises is the mean rise within half an hour of that time.
 	NearRises [RhythmBuckets]float32 `json:"nearRises"`
 
-	// Timetable has the bursts that come at fixed minutes of this time. It is nil if there are none.
+	// Pattern has what repeats to the minute. It is nil if the usage is not known by the minute.
+	Pattern *Pattern `json:"pattern,omitempty"`
+	// Timetable is only in the decisions of earlier releases. Pattern has replaced it.
 	Timetable *Timetable `json:"timetable,omitempty"`
 }
 

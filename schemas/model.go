@@ -49,6 +49,10 @@ type Model struct {
 	Rested    int `json:"rested,omitempty"`
 
 	Scores []SeriesScore `json:"scores"`
+
+	// Learning has the result of each component whose minutes were trained on, for real-time floors. All other
+	// fields are about the network that forecasts quarter hours.
+	Learning []Learning `json:"learning,omitempty"`
 }
 
 // SeriesScore is how each forecaster did for one series on the newest day of

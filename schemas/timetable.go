@@ -2,7 +2,8 @@ package schemas
 
 import "iter"
 
-// Timetable has the bursts of a load that come at the same minute of the hour or of the day.
+// Timetable has the bursts of a load that come at the same minute of the hour or of the day. Earlier
+// releases have stored it; [Pattern] has replaced it.
 type Timetable struct {
 	Bursts []Burst `json:"bursts"`
 	// Quiet is the rise that one in a thousand of the other minutes exceeds.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/autoscaler/balance"
+	"github.com/self-scaling/self-scaling/internal/learned"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/samples"
 )
@@ -36,6 +37,13 @@ func (v *View) shadowed(ctx context.Context, c *wire.Component, from, to time.Ti
 		q.After = *next
 	}
 	slices.Reverse(all)
+	var weights learned.Cache
+	own := v.asked.Within(learned.Only(schemas.ComponentID(c.ID)))
+	for i := range all {
+		if weights.Attach(ctx, own, all[i].Component, all[i].Live) != nil {
+			break // the pretrained weights give nearly the same floors
+		}
+	}
 	return all
 }
 

@@ -3,23 +3,17 @@ package view
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
-	"fmt"
 	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/self-scaling/self-scaling/api/wire"
-	"github.com/self-scaling/self-scaling/forecast/pretrained"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/models"
 )
-
-// shippedSum is the SHA-256 of the network that ships with the program.
-var shippedSum = sync.OnceValue(func() string { return fmt.Sprintf("%x", sha256.Sum256(pretrained.Encoded())) })
 
 // trained holds the models of one training, without their weights.
 type trained struct {
@@ -54,12 +48,14 @@ func (v *View) readModels(ctx context.Context, head artifact.Head) (wire.ModelLi
 		Until: head.Manifest.To.UTC(), Items: []wire.Model{},
 	}
 	var accuracy []wire.ComponentAccuracy
+	var tally models.Tally
 	err := models.Scan(ctx, v.store, head, func(r models.Shard) error {
 		m := r.Model
+		tally.Add(m)
 		list.Items = append(list.Items, wire.Model{
 			Shard: r.ID, Run: r.Run, SHA256: r.SHA256, CodeVersion: m.CodeVersion, DatasetSum: m.DatasetSum,
 			From: m.From, To: m.To, Seed: m.Seed, WeightsSum: m.WeightsSum, Verdict: m.Verdict, Examples: m.Examples,
-			Loss: m.Loss, BankLoss: m.BankLoss, Series: len(m.Scores),
+			Loss: m.Loss, BankLoss: m.BankLoss, Series: len(m.Scores), Trained: m.WeightsSum != "" && !models.IsPretrained(m.WeightsSum),
 		})
 		for i := range m.Scores {
 			if a, ok := v.judge(&m.Scores[i]); ok {
@@ -68,6 +64,7 @@ func (v *View) readModels(ctx context.Context, head artifact.Head) (wire.ModelLi
 		}
 		return nil
 	})
+	list.Learned = learnedOf(tally.Summary())
 	slices.SortFunc(list.Items, func(a, b wire.Model) int { return cmp.Compare(a.Shard, b.Shard) })
 	slices.SortFunc(accuracy, compareAccuracy)
 	return list, slices.Clip(accuracy), err
@@ -153,13 +150,24 @@ func ModelEntry(r models.Record, s models.Summary) wire.ModelEntry {
 	e := wire.ModelEntry{
 		Number: r.Head.Number, Run: r.Run, From: r.Head.Manifest.From.UTC(), To: r.Head.Manifest.To.UTC(), CodeVersion: cmp.Or(s.CodeVersion, r.Head.Manifest.Writer),
 		Seed: s.Seed, Shards: len(r.Head.Manifest.Inputs), Networks: s.Networks, Components: s.Components, Examples: s.Examples, Steps: s.Steps,
-		Loss: s.Loss, BankLoss: s.BankLoss, RolledBackFrom: r.RolledBackFrom, Reason: r.Reason, Hold: r.Hold,
+		Loss: s.Loss, BankLoss: s.BankLoss, RolledBackFrom: r.RolledBackFrom, Reason: r.Reason, Hold: r.Hold, Learned: learnedOf(s),
 	}
 	if !r.At.IsZero() {
 		at := r.At
 		e.At = &at
 	}
 	return e
+}
+
+func learnedOf(s models.Summary) *wire.Learned {
+	if s.Learners == 0 {
+		return nil
+	}
+	l := &wire.Learned{Components: s.Learners, Trained: s.Trained, Accepted: s.Accepted}
+	if s.Trained > 0 {
+		l.Gain = &s.Gain
+	}
+	return l
 }
 
 // keptEntries bounds the entries of that list that are kept in memory.

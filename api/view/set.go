@@ -16,6 +16,7 @@ import (
 	"github.com/self-scaling/self-scaling/schemas/columnar"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/forecasts"
+	"github.com/self-scaling/self-scaling/store/models"
 )
 
 // set holds the forecasts and decisions of one run of inference, as JSON in a spool.
@@ -138,7 +139,8 @@ func (v *View) loadSet(ctx context.Context, head artifact.Head) (_ *set, err err
 		s.newest = append(s.newest, Newest{
 			Component: v.names.name(at.component), Mode: d.Policy.Mode, Reason: at.reason, Floor: d.MinReplicas, Own: d.Policy.MinReplicas, Moves: d.Moves, Applied: d.Applied, Short: d.Shortage != nil, BudgetLimited: d.BudgetWarning() != "", Made: d.Time, Expires: d.Expires,
 		})
-		s.shipped, s.trained = s.shipped || d.Model == shippedSum(), s.trained || d.Model != "" && d.Model != shippedSum()
+		s.shipped = s.shipped || models.IsPretrained(d.Model)
+		s.trained = s.trained || d.Model != "" && !models.IsPretrained(d.Model) || d.Live != nil && d.Live.Models != 0
 		data, err := json.Marshal(wire.NewDecision(d).Summary())
 		if err != nil {
 			return schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", d.Component, err)

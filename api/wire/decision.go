@@ -36,6 +36,7 @@ type Decision struct {
 	Plateau          *Plateau               `json:"plateau,omitempty" doc:"Present while the autoscaler keeps its own target, because the pods went flat under a raised one"`
 	Shortage         *Shortage              `json:"shortage,omitempty" doc:"Present if the forecast of the next day needs more pods than maxReplicas"`
 	Incidents        schemas.IgnoredPeriods `json:"incidents,omitempty" doc:"The periods that are not learned from, because their usage was far above all other days"`
+	IdleCPU          float64                `json:"idleCPU,omitempty" doc:"The cores that a pod was seen to use without load, which the training leaves out"`
 	Budget           *Budget                `json:"budget,omitempty" doc:"The state of the budget; absent if the pods were never measured, and in a summary unless it limits the floors"`
 	MaxReplicas      int32                  `json:"maxReplicas" doc:"The ceiling"`
 	Reason           schemas.Reason         `json:"reason" doc:"The reason, as a code" example:"FloorRaised"`
@@ -129,6 +130,7 @@ type Live struct {
 	PerPod      float64 `json:"perPod" doc:"The load that one pod serves, in cores or in the unit of the metric"`
 	MaxReplicas int32   `json:"maxReplicas" doc:"The highest live floor"`
 	Metric      string  `json:"metric,omitempty" doc:"The load that live floors follow; absent for the CPU usage"`
+	Models      uint64  `json:"models,omitempty" doc:"The number of the entry of the models that has the trained weights in use; absent if the pretrained ones are"`
 }
 
 // LiveFloor is a floor from the usage of the last minutes.
@@ -178,7 +180,7 @@ func NewDecision(d *schemas.Decision) Decision {
 	policy := NewPolicy(&d.Policy)
 	w := Decision{
 		Component: ComponentID(d.Component), Time: d.Time, Run: d.Run, Policy: &policy, Profile: d.Profile, Formula: string(d.Formula), Model: d.Model,
-		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau), Shortage: (*Shortage)(d.Shortage), Incidents: d.Incidents,
+		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau), Shortage: (*Shortage)(d.Shortage), Incidents: d.Incidents, IdleCPU: d.IdleCPU,
 		From: d.From, To: d.To, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince,
 		MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Reason: d.Reason, Message: d.Message, Expires: d.Expires, Applied: d.Applied, Pending: d.Pending, HeldUntil: d.HeldUntil, Replay: d.Replay, Advice: d.Advice, AdviceCommand: d.AdviceCommand,
 	}
@@ -201,7 +203,7 @@ func NewDecision(d *schemas.Decision) Decision {
 		w.Demands = append(w.Demands, Demand(x))
 	}
 	if l := d.Live; l != nil {
-		w.Live = &Live{l.Price, l.PerPod, l.MaxReplicas, l.Metric}
+		w.Live = &Live{l.Price, l.PerPod, l.MaxReplicas, l.Metric, l.Models}
 	}
 	if a := d.Budget; a != nil {
 		w.Budget = &Budget{

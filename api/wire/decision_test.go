@@ -74,6 +74,8 @@ func fill(v reflect.Value) {
 		v.SetBool(true)
 	case reflect.Float64:
 		v.SetFloat(.5)
+	case reflect.Uint64:
+		v.SetUint(2)
 	default:
 		v.SetInt(2)
 	}

@@ -18,6 +18,7 @@ type Model struct {
 	To          time.Time `json:"to" doc:"The end of the training data"`
 	Seed        uint64    `json:"seed"`
 	WeightsSum  string    `json:"weightsSum,omitempty" doc:"SHA-256 of the network's weights; absent if no network was accepted"`
+	Trained     bool      `json:"trained,omitempty" doc:"Whether a training has made these weights for quarter hours; otherwise they are the pretrained ones"`
 	Verdict     string    `json:"verdict" doc:"The reason why the network was accepted or rejected"`
 	Examples    int       `json:"examples"`
 	Loss        *float64  `json:"loss,omitempty" doc:"Mean pinball loss of the network over the newest day, which is not part of the training, in units of the bank's mean absolute error"`
@@ -34,7 +35,16 @@ type ModelList struct {
 	Hold           bool      `json:"hold,omitempty" doc:"Whether later trainings do not replace the models"`
 	Items          []Model   `json:"items" nullable:"false"`
 	Until          time.Time `json:"until,omitzero" doc:"The end of the training data"`
+	Learned        *Learned  `json:"learned,omitempty" doc:"What the network for real-time floors has learned; absent if it was trained for no component"`
 	Stale
+}
+
+// Learned says what the network for real-time floors has learned from the minutes of the components.
+type Learned struct {
+	Components int      `json:"components" doc:"The number of components that it is trained for"`
+	Trained    int      `json:"trained" doc:"The number of those that use trained weights of their own; the others use the pretrained ones"`
+	Accepted   int      `json:"accepted" doc:"The number of components whose weights this training has improved"`
+	Gain       *float64 `json:"gain,omitempty" doc:"The share by which trained weights have a lower loss than the pretrained ones on hours that no training has seen, as a median over the components that use them"`
 }
 
 // ModelEntry is an entry of the list of accepted models: a training or a rollback that
@@ -48,7 +58,8 @@ type ModelEntry struct {
 	CodeVersion    string     `json:"codeVersion" doc:"The version of the program that trained the models"`
 	Seed           uint64     `json:"seed"`
 	Shards         int        `json:"shards"`
-	Networks       int        `json:"networks" doc:"The number of shards whose network was accepted"`
+	Networks       int        `json:"networks" doc:"The number of shards whose network for quarter hours is a trained one, and not the pretrained one"`
+	Learned        *Learned   `json:"learned,omitempty" doc:"What the network for real-time floors has learned; absent if it was trained for no component"`
 	Components     int        `json:"components" doc:"The number of components that the models were tested on"`
 	Examples       int        `json:"examples"`
 	Steps          int        `json:"steps" doc:"The number of steps of the training"`

@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"context"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -12,7 +13,7 @@ import (
 func Decided(start time.Time, minutes int, rows ...columnar.DecisionRow) ([]int32, error) {
 	var l Ledger
 	for i := range rows {
-		if err := l.add(&rows[i]); err != nil {
+		if err := l.add(context.Background(), nil, &rows[i]); err != nil {
 			return nil, err
 		}
 	}

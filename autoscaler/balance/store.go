@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/self-scaling/self-scaling/internal/learned"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/columnar"
 	"github.com/self-scaling/self-scaling/store/artifact"
@@ -30,6 +31,7 @@ const (
 type Ledger struct {
 	newest  uint64 // the head of the newest decisions that were read
 	decided map[schemas.ComponentID]*shadow
+	weights learned.Cache
 }
 
 // Extend adds the balances of the day of a table, up to a time, for the components that the
@@ -48,12 +50,12 @@ func (l *Ledger) Extend(ctx context.Context, store *artifact.Store, table *daily
 			policies[d.Component] = &d.Policy
 		}
 	}
-	if err := l.read(ctx, store, start); err != nil {
-		return fmt.Errorf("read the decisions of the day: %w", err)
-	}
 	snapshot, err := samples.New(store, samples.Options{}).Snapshot(ctx)
 	if err != nil {
 		return err
+	}
+	if err := l.read(ctx, store, snapshot, start, to); err != nil {
+		return fmt.Errorf("read the decisions of the day: %w", err)
 	}
 	for some := range slices.Chunk(ids, atOnce) {
 		scaled, err := snapshot.Scaled(ctx, some, start, to)
@@ -90,7 +92,7 @@ func (l *Ledger) Extend(ctx context.Context, store *artifact.Store, table *daily
 
 // read reads the decisions that were made since a time and are not known yet. It forgets
 // those of earlier days.
-func (l *Ledger) read(ctx context.Context, store *artifact.Store, since time.Time) error {
+func (l *Ledger) read(ctx context.Context, store *artifact.Store, snapshot *samples.Snapshot, since, to time.Time) error {
 	var heads []artifact.Head
 	for head, err := range store.Heads(ctx, schemas.ForecastsHead) {
 		if err != nil {
@@ -101,8 +103,13 @@ func (l *Ledger) read(ctx context.Context, store *artifact.Store, since time.Tim
 		}
 		heads = append(heads, head)
 	}
-	for _, head := range slices.Backward(heads) {
-		err := forecasts.ScanDecisions(ctx, store, head, func(r columnar.DecisionRow) error { return l.add(&r) })
+	for i, head := range slices.Backward(heads) {
+		if end := head.Manifest.To.Truncate(snapshot.Step()); (len(heads)-i)%settleEvery == 0 && end.After(since) && end.Before(to) {
+			if err := l.settle(ctx, snapshot, since, end); err != nil {
+				return err
+			}
+		}
+		err := forecasts.ScanDecisions(ctx, store, head, func(r columnar.DecisionRow) error { return l.add(ctx, store, &r) })
 		switch schemas.CodeOf(err) {
 		case "", schemas.CodeNotFound, schemas.CodeCorrupt, schemas.CodeInvalidData: // the decision before it holds
 			l.newest = head.Number
@@ -121,6 +128,31 @@ func (l *Ledger) read(ctx context.Context, store *artifact.Store, since time.Tim
 	return nil
 }
 
+// settleEvery is the number of runs after which [Ledger.settle] is called while a ledger catches up.
+const settleEvery = 12
+
+// settle computes the real-time floors of mode Shadow up to an end, so that their terms can be forgotten. Those
+// of a whole day would take over a hundred megabytes for a thousand components.
+func (l *Ledger) settle(ctx context.Context, snapshot *samples.Snapshot, start, end time.Time) error {
+	var ids []schemas.ComponentID
+	for id, s := range l.decided {
+		if slices.ContainsFunc(s.decided, func(d decided) bool { return d.live != nil }) {
+			ids = append(ids, id)
+		}
+	}
+	slices.SortFunc(ids, schemas.ComponentID.Compare)
+	for some := range slices.Chunk(ids, atOnce) {
+		minutes, err := snapshot.Minutes(ctx, some, start, end)
+		if err != nil {
+			return err
+		}
+		for _, m := range minutes {
+			l.decided[m.Component].floors(&Past{Start: start, CPU: m.CPU, Load: m.Load, Scaled: samples.Scaled{Pods: make([]int32, len(m.CPU))}})
+		}
+	}
+	return nil
+}
+
 func (l *Ledger) of(id schemas.ComponentID) *shadow {
 	if l.decided == nil {
 		l.decided = map[schemas.ComponentID]*shadow{}
@@ -132,7 +164,7 @@ func (l *Ledger) of(id schemas.ComponentID) *shadow {
 }
 
 // add adds the floors of a decision, which is newer than those before.
-func (l *Ledger) add(r *columnar.DecisionRow) error {
+func (l *Ledger) add(ctx context.Context, store *artifact.Store, r *columnar.DecisionRow) error {
 	var d struct {
 		Moves  schemas.Moves
 		Live   *schemas.Live
@@ -141,6 +173,11 @@ func (l *Ledger) add(r *columnar.DecisionRow) error {
 	if strings.Contains(r.Record, `"moves":`) || strings.Contains(r.Record, `"live":`) {
 		if err := json.Unmarshal([]byte(r.Record), &d); err != nil {
 			return schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", r.Component, err)
+		}
+	}
+	if d.Policy.Mode == schemas.Shadow {
+		if err := l.weights.Attach(ctx, store, r.Component, d.Live); err != nil {
+			return err
 		}
 	}
 	l.of(r.Component).add(&schemas.Decision{Time: r.Time, Reason: r.Reason, MinReplicas: r.MinReplicas, Moves: d.Moves, Live: d.Live, Policy: d.Policy})

@@ -6,6 +6,7 @@
 // with too few of them, times its probability. So a component has spare pods while they are likely
 // to help, and none while its usage is steady.
 //
+// Package minute makes the nowcasts, with weights that each component trains further every night.
 // The controller and all replays use the same [Follower].
 package live
 
@@ -15,15 +16,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/internal/timetable"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/forecast/nowcast"
-	"github.com/self-scaling/self-scaling/forecast/pretrained"
+	"github.com/self-scaling/self-scaling/internal/minute"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // MaxLeadTime is the longest start of a pod for which there are live floors.
-const MaxLeadTime = (nowcast.MaxAhead - 1) * time.Minute
+const MaxLeadTime = (minute.MaxAhead - 2) * time.Minute
 
 // Reading is a reading of the CPU usage that a nowcast was made from.
 type Reading struct {
@@ -38,42 +38,66 @@ type Reading struct {
 type Nowcast struct {
 	Reading
 	quantiles nowcast.Quantiles
-	burst     bool    // a regular one has raised them
-	most      float64 // the usage that is worth covering
+	recurs    bool // the load usually rises in that minute
 }
 
 // Look returns the nowcast of the last one of some readings, which has the given time. The readings are
 // a minute apart, and an unknown one is NaN. A reading far above all earlier ones may be wrong, and is
-// left to the autoscaler.
+// left to the autoscaler. The pretrained weights forecast.
 func Look(r *schemas.Rhythm, leadTime time.Duration, readings []float64, at time.Time) Nowcast {
-	var in nowcast.Input
-	if !in.Load(r, readings, at, ahead(leadTime)) || readings[len(readings)-1] > replicas.RangeFactor*float64(r.WeekPeak) {
-		return Nowcast{}
-	}
-	c := Nowcast{Reading: Reading{at, readings[len(readings)-1], ahead(leadTime)}, quantiles: pretrained.Nowcast().Forecast(&in)}
-	c.burst, c.most = timetable.Correct(&c.quantiles, r.Timetable, readings, at, c.Ahead)
-	return c
+	return new(Forecaster).Look(r, leadTime, readings, at)
 }
 
-// ahead returns the number of minutes from a reading until a pod that it asks for is Ready.
-func ahead(leadTime time.Duration) int { return int((leadTime+time.Minute-1)/time.Minute) + 1 }
+// Forecaster makes nowcasts with the weights of one component. The zero value has the pretrained ones.
+type Forecaster struct {
+	weights minute.Weights
+	trained bool
+}
 
-// need returns the number of pods with the lowest expected cost.
-func (c *Nowcast) need(l *schemas.Live) Need {
-	out, least := Need{Reading: c.Reading, Metric: l.Metric, Burst: c.burst}, math.Inf(1)
-	if c.Usage == 0 && l.Metric != "" && !c.burst {
+// Use sets the weights to those of a [schemas.Live], or to the pretrained ones if they cannot be read.
+func (f *Forecaster) Use(weights string) {
+	f.trained = weights != "" && f.weights.Decode(weights) == nil
+}
+
+// Look is [Look] with these weights.
+func (f *Forecaster) Look(r *schemas.Rhythm, leadTime time.Duration, readings []float64, at time.Time) Nowcast {
+	var in minute.Input
+	ahead := minute.Ahead(leadTime)
+	if !in.Load(r, readings, at, ahead) || readings[len(readings)-1] > replicas.RangeFactor*float64(r.WeekPeak) {
+		return Nowcast{}
+	}
+	w := minute.Pretrained()
+	if f.trained {
+		w = &f.weights
+	}
+	return Nowcast{Reading{at, readings[len(readings)-1], ahead}, w.Forecast(&in), in.Recurs}
+}
+
+// need returns the number of pods with the lowest expected cost at a price.
+func (c *Nowcast) need(l *schemas.Live, price float64) Need {
+	out, least := Need{Reading: c.Reading, Metric: l.Metric, Burst: c.recurs}, math.Inf(1)
+	if c.Usage == 0 && l.Metric != "" && !c.recurs {
 		return out // it may sleep
 	}
 	// Before a steep rise, the highest quantiles can be far above all that has ever come of it.
 	seen := float64(max(l.Rhythm.DayPeak, slices.Max(l.Rhythm.Highest[:])))
-	most := min(l.MaxReplicas, replicas.Ceil(min(c.most, max(seen, replicas.NeedFactor*c.Usage)), l.PerPod))
+	most := min(l.MaxReplicas, replicas.Ceil(max(seen, replicas.NeedFactor*c.Usage), l.PerPod))
 	for n := min(replicas.Ceil(c.quantiles[0], l.PerPod), most); n <= most && float64(n) < least; n++ {
-		if cost := float64(n) + l.Price*c.quantiles.Above(float64(n)*l.PerPod); cost < least {
+		if cost := float64(n) + price*c.quantiles.Above(float64(n)*l.PerPod); cost < least {
 			least, out.Replicas = cost, n
 		}
 	}
 	out.Risk = c.quantiles.Above(float64(out.Replicas-1) * l.PerPod)
 	return out
+}
+
+// within is [Nowcast.need] with at most so many pods.
+func (c *Nowcast) within(l *schemas.Live, price float64, most int32) Need {
+	n := c.need(l, price)
+	if n.Replicas > most {
+		n.Replicas, n.Risk = most, c.quantiles.Above(float64(most-1)*l.PerPod)
+	}
+	return n
 }
 
 // Need is the number of pods that a reading asks for.
@@ -112,42 +136,64 @@ func (n Need) Floor() schemas.LiveFloor {
 		name, replicas.Quantity(resource, n.Usage), n.At.UTC().Format("15:04"), replicas.Count(n.Replicas-1, "pod"), replicas.Count(int32(n.Ahead), "minute"), 100*n.Risk)}
 }
 
+// A pod that a reading has asked for stays for up to keptFor, while it is worth its cost at keepFactor times
+// the price.
+const (
+	keptFor    = 30 * time.Minute
+	keepFactor = 3
+)
+
 // Follower follows the usage of one component. The zero value is ready for use.
 type Follower struct {
-	needs []Need // that may still hold, the oldest and highest first
+	needs []Need // of the last minutes, the oldest and highest first
+	floor Need   // from the newest usable reading
 }
 
 // Next takes the nowcast of a whole minute, and returns the live floor: the highest need that still
-// holds. A need holds until its pods have served their minute. Without usable readings, there is no
-// floor as soon as the earlier needs have ended.
+// holds. A need holds until its pods have served their minute. After that, they stay for a while if they
+// are nearly worth their cost, because a pod that goes and comes back costs a start. Without usable
+// readings, there is no floor as soon as the earlier needs have ended.
 func (f *Follower) Next(l *schemas.Live, c *Nowcast, now time.Time) Need {
-	f.needs = slices.DeleteFunc(f.needs, func(n Need) bool {
-		age := now.Unix() - n.At.Unix()
-		return age < 0 || age > 60*int64(n.Ahead)
-	})
-	if c.Known() && l.PerPod > 0 {
-		n := c.need(l)
+	age := func(n Need) time.Duration { return time.Duration(now.Unix()-n.At.Unix()) * time.Second }
+	f.needs = slices.DeleteFunc(f.needs, func(n Need) bool { return age(n) < 0 || age(n) > keptFor })
+	usable := c.Known() && l.PerPod > 0
+	if usable {
+		n := c.need(l, l.Price)
 		f.needs = append(slices.DeleteFunc(f.needs, func(older Need) bool { return older.Replicas <= n.Replicas }), n)
 	}
-	if len(f.needs) == 0 {
-		return Need{Metric: l.Metric}
+	floor := Need{Metric: l.Metric}
+	if i := slices.IndexFunc(f.needs, func(n Need) bool { return age(n) < time.Duration(n.Ahead)*time.Minute }); i >= 0 {
+		floor = f.needs[i]
 	}
-	highest := f.needs[0]
-	highest.Replicas = min(highest.Replicas, l.MaxReplicas)
-	return highest
+	if usable {
+		if before := min(f.floor.Replicas, f.needs[0].Replicas); before > floor.Replicas {
+			if kept := c.within(l, keepFactor*l.Price, before); kept.Replicas > floor.Replicas {
+				floor = kept
+			}
+		}
+	} else if f.floor.Known() && age(f.floor) == 0 {
+		floor = f.floor
+	}
+	f.floor = floor
+	floor.Replicas = min(floor.Replicas, l.MaxReplicas)
+	return floor
 }
 
 // Follow calls [Follower.Next] for each reading that is new and still matters. The last one is that of
-// now. A controller that takes over therefore finds the floor of the one before it.
+// now. A controller that takes over therefore finds the needs that hold under the one before it.
 func (f *Follower) Follow(l *schemas.Live, leadTime time.Duration, readings []float64, now time.Time) Need {
-	floor := f.Next(l, &Nowcast{}, now)
-	for age := min(ahead(leadTime), len(readings)-1); age >= 0; age-- {
+	if n := len(f.needs); n > 0 && f.needs[n-1].At.After(now) { // the clock has gone back
+		*f = Follower{}
+	}
+	var forecaster Forecaster
+	forecaster.Use(l.Weights)
+	for age := min(minute.Ahead(leadTime)-1, len(readings)-1); age >= 0; age-- {
 		if at := now.Add(-time.Duration(age) * time.Minute); len(f.needs) == 0 || at.After(f.needs[len(f.needs)-1].At) {
-			c := Look(&l.Rhythm, leadTime, readings[:len(readings)-age], at)
-			floor = f.Next(l, &c, now)
+			c := forecaster.Look(&l.Rhythm, leadTime, readings[:len(readings)-age], at)
+			f.Next(l, &c, at)
 		}
 	}
-	return floor
+	return f.Next(l, &Nowcast{}, now)
 }
 
 // Allow returns what a decision needs for live floors, from the load up to the decision. Price is

@@ -7,9 +7,10 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// WithoutBursts returns a forecast whose next peaks lack the reliable hourly bursts of a timetable. A live
-// floor covers their minutes, where a decided floor would cover their whole bucket. It returns f itself
-// if there are none. The timetable may be nil.
+// WithoutBursts returns a forecast whose next peaks lack the reliable hourly bursts of a timetable. It returns f
+// itself if there are none. The timetable may be nil.
+//
+// Deprecated: Decisions no longer have a timetable. They use [BesideLive].
 func WithoutBursts(f *schemas.Forecast, t *schemas.Timetable) *schemas.Forecast {
 	out := f
 	for step := 0; t != nil && step < f.PeakSteps(); step++ {
@@ -36,20 +37,6 @@ func WithoutBursts(f *schemas.Forecast, t *schemas.Timetable) *schemas.Forecast 
 		for i := range f.Levels {
 			out.PeakRow(step)[i] *= max(0, load/peak)
 		}
-	}
-	return out
-}
-
-// besideLive returns the part of a forecast that the live floors of a decision leave to it. During an
-// event, that is all of it.
-func (in *Input) besideLive(d *schemas.Decision, r schemas.Resource) *schemas.Forecast {
-	f := in.Forecasts[r]
-	if in.Live == nil || d.Policy.QuantileFrom != schemas.FromReplay || r == schemas.Memory || (r == schemas.Custom) != (in.Live.Metric != "") {
-		return f
-	}
-	out := WithoutBursts(f, in.Live.Rhythm.Timetable)
-	if out != f {
-		d.Replay += " The peak leaves out the bursts at fixed minutes of the hour, which live floors cover."
 	}
 	return out
 }

@@ -166,7 +166,7 @@ func Plan(in Input) schemas.Decision {
 	}
 	if c := d.Policy.Choice; c != nil && !classic { // which knows no quantile
 		from := d.Policy.CPUUtilizationFrom
-		d.Replay, d.Advice = c.Explain(), c.Advice(from)
+		d.Replay, d.Advice, d.IdleCPU = c.Explain(), c.Advice(from), c.IdleCPU
 		if d.Policy.TunedTarget > 0 || d.Policy.TunedWindow > 0 {
 			d.Replay, d.Advice = d.Replay+" "+d.Advice+" self-scaling has set that.", ""
 		} else {

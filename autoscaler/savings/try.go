@@ -47,6 +47,12 @@ const (
 	Yesterday
 	// Perfect are what the workload will need until a new pod is Ready. No forecast does better.
 	Perfect
+	// LastWeek are what the workload needed at most in the coming half hour, a week before. That is the rule of
+	// the predictive KEDA trigger in the Helm chart of Grafana Mimir.
+	LastWeek
+	// HalfOfHour are half of the most pods that the workload needed in this hour of the week, from 3 to 10. The
+	// number of earlier weeks decays by 5 % a week. That is the rule for minReplicas of Mercari's Tortoise.
+	HalfOfHour
 )
 
 // Try returns what the days between two UTC midnights come to with each of some ways. Days whose
@@ -164,6 +170,18 @@ func (way *Way) apply(w *Workload) *Workload {
 	return &out
 }
 
+const week = 7 * day
+
+// mostWanted returns the most pods that the autoscaler wants in some minutes, or 0 if none of them is known.
+func mostWanted(w *replay.Workload, from time.Time, minutes int) (most int32) {
+	for m := range minutes {
+		if n, ok := wanted(w, from.Add(time.Duration(m)*time.Minute)); ok {
+			most = max(most, n)
+		}
+	}
+	return most
+}
+
 // floors returns the floor of each minute from a start on, without forecasts.
 func (way *Way) floors(w *Workload, start, end time.Time) []int32 {
 	out := make([]int32, int(end.Sub(start)/time.Minute))
@@ -185,6 +203,20 @@ func (way *Way) floors(w *Workload, start, end time.Time) []int32 {
 			slices.Sort(needs)
 			for m := max(0, i-ahead); m < min(i+60, len(out)); m++ {
 				out[m] = max(out[m], needs[int(.8*float64(len(needs)-1))])
+			}
+		}
+	case LastWeek:
+		for i := range out {
+			out[i] = mostWanted(&w.Workload, start.Add(time.Duration(i)*time.Minute-week), 30)
+		}
+	case HalfOfHour:
+		for i := 0; i < len(out); i += 60 {
+			most, kept := 0., 1.
+			for at := start.Add(time.Duration(i)*time.Minute - week); at.Add(time.Hour).After(w.Demand[w.Load()].Start); at = at.Add(-week) {
+				most, kept = max(most, kept*float64(mostWanted(&w.Workload, at, 60))), .95*kept
+			}
+			for m := i; most > 0 && m < min(i+60, len(out)); m++ {
+				out[m] = int32(max(3, min(10, math.Ceil(most/2))))
 			}
 		}
 	case Yesterday, Perfect:

@@ -1,7 +1,6 @@
 package tuning
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -18,7 +17,7 @@ func (r *Review) Announced(o *schemas.Outcome, announced schemas.Announcements, 
 	for _, a := range announced {
 		wanted := slices.Repeat([]int32{a.MinReplicas}, len(floors))
 		if a.Times > 0 {
-			wanted = r.multiples(cmp.Or(s.quantile, schemas.DefaultPolicy().Quantile), float64(a.Times), false)
+			wanted = r.multiples(max(s.quantile, schemas.DefaultPolicy().Quantile), float64(a.Times), false)
 		}
 		const move = int(replicas.MoveEvery / time.Minute)
 		due := func(at time.Time) bool {

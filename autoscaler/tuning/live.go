@@ -8,10 +8,10 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
-	"github.com/self-scaling/self-scaling/autoscaler/internal/timetable"
 	"github.com/self-scaling/self-scaling/autoscaler/live"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/internal/minute"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -49,8 +49,6 @@ func Prepare(k *framework.Candidate, c *schemas.Choice) {
 		if k.Live == nil {
 			p = k.Policy
 			Apply(&p, c.WithoutLive())
-		} else {
-			timetable.Attach(&k.Live.Rhythm, c.Timetable)
 		}
 	}
 	k.Policy = p
@@ -68,19 +66,12 @@ func reachable(k *framework.Candidate, c *schemas.Choice) bool {
 const careful = 1.5
 
 // liveLadder returns the floors that are tried where there may be live floors, the cheapest first. A
-// nowcast can be too careful or too bold for a component, so they differ in their price. The forecast
-// of quarter hours adds what a nowcast does not know: weekdays, holidays and events.
+// nowcast can be too careful or too bold for a component, so they differ in their price. The planned floor
+// beside them covers only the usual load.
 func liveLadder(price Price) []setting {
 	out := []setting{{}}
 	for _, live := range []Price{min(.75*price, 55), careful * price, 2 * careful * price} {
-		s := setting{quantile: .9, live: live}
-		switch {
-		case s.live < 20:
-			s.quantile = .75
-		case s.live > 80:
-			s.quantile = .95
-		}
-		out = append(out, s)
+		out = append(out, setting{quantile: .5, live: live})
 	}
 	return out
 }
@@ -111,45 +102,61 @@ func (r *Review) seen(minute int) time.Time {
 
 // readings returns the load that live floors follow.
 func (p *Past) readings() replay.Trace {
+	if p.Followed != nil {
+		return *p.Followed
+	}
 	if p.Measured != nil && p.Workload.Load() == schemas.CPU {
 		return *p.Measured
 	}
 	return p.Workload.Demand[p.Workload.Load()]
 }
 
-// timetableAt returns the timetable of the night before an instant of the review, or nil.
-func (r *Review) timetableAt(at time.Time) *schemas.Timetable {
-	if r.made.timetables == nil {
-		trace := r.past.readings()
-		rises := timetable.Measure(trace.Start, trace.Values, int(math.Ceil(r.past.lead().Minutes()))+2)
-		for d := range r.days + 1 {
-			r.made.timetables = append(r.made.timetables, rises.Learn(r.start.Add(time.Duration(d)*day)))
-		}
-	}
-	return r.made.timetables[at.Sub(r.start)/day]
-}
-
-// look returns the sight of each minute.
-func (r *Review) look() []sight {
+// look returns the sight of each minute. Each night, the weights learn from the minutes before it, as in
+// the pipeline train.
+func (r *Review) look() ([]sight, error) {
 	p, w := r.past, &r.past.Workload
-	series, trace := p.Series[w.Load()], p.readings()
-	out := make([]sight, r.days*minutesADay)
+	series, trace, ahead := p.Series[w.Load()], p.readings(), minute.Ahead(p.lead())
+	work := w.Demand[w.Load()]
+	if p.Learned != nil {
+		work = *p.Learned
+	}
+	history := minute.NewHistory(trace.Start, trace.Values, ahead)
+	learner := minute.NewLearner(minute.NewHistory(work.Start, work.Values, ahead), minute.Backpropagation())
+	var model minute.Model
+	var forecaster live.Forecaster
 	var allowed *schemas.Live
-	renew := min(p.each(), 2*series.Step) // a rhythm describes the next hour
+	out := make([]sight, r.days*minutesADay)
+	renew := min(p.each(), minute.Renewal)
 	for m := range out {
 		seen := r.seen(m)
+		if seen.Sub(r.start)%day == 0 {
+			var err error
+			if model, err = learner.Night(model, seen); err != nil {
+				return nil, err
+			}
+			forecaster.Use(model.Weights)
+		}
 		if since := seen.Sub(series.Start); since%renew == 0 {
 			past := series.Slice(0, int(since/series.Step))
 			allowed = live.Allow(&past, 0, p.perPod(w.Load(), p.capacity(w.Load())), w.MaxReplicas)
 			if allowed != nil {
-				timetable.Attach(&allowed.Rhythm, r.timetableAt(seen))
+				allowed.Rhythm.Pattern = history.Pattern(past.End())
 			}
 		}
 		if n := int(seen.Sub(trace.Start)/time.Minute) + 1; allowed != nil && 0 < n && n <= len(trace.Values) {
-			out[m] = sight{allowed, live.Look(&allowed.Rhythm, p.lead(), trace.Values[:n], seen)}
+			out[m] = sight{allowed, forecaster.Look(&allowed.Rhythm, p.lead(), trace.Values[:n], seen)}
 		}
 	}
-	return out
+	return out, nil
+}
+
+// sights returns the sight of each minute.
+func (r *Review) sights() ([]sight, error) {
+	var err error
+	if r.made.sights == nil {
+		r.made.sights, err = r.look()
+	}
+	return r.made.sights, err
 }
 
 // liveFloors returns the live floor of each minute, or nil if the setting has none.
@@ -161,8 +168,9 @@ func (r *Review) liveFloors(s setting) ([]int32, error) {
 	if out := r.withLive[s]; out != nil {
 		return out, nil
 	}
-	if r.made.sights == nil {
-		r.made.sights = r.look()
+	sights, err := r.sights()
+	if err != nil {
+		return nil, err
 	}
 	out := make([]int32, r.days*minutesADay)
 	var follower live.Follower
@@ -174,7 +182,7 @@ func (r *Review) liveFloors(s setting) ([]int32, error) {
 		}
 		price := s.live.inPods(&alone)
 		for m := d * minutesADay; m < (d+1)*minutesADay; m++ {
-			if x := &r.made.sights[m]; x.allowed != nil {
+			if x := &sights[m]; x.allowed != nil {
 				x.allowed.Price = price
 				out[m] = follower.Next(x.allowed, &x.nowcast, r.seen(m)).Replicas
 			}

@@ -44,11 +44,10 @@ type Review struct {
 
 // made has the forecasts of some days, and the floors at each level of them.
 type made struct {
-	forecasts  []*schemas.Forecast
-	floors     map[setting][]int32
-	timetables []*schemas.Timetable // by day
-	sights     []sight
-	perPod     []float64 // cores, in each minute
+	forecasts []*schemas.Forecast
+	floors    map[setting][]int32
+	sights    []sight
+	perPod    []float64 // cores, in each minute
 }
 
 // Review returns a review of the days from the beginning of a UTC day to the end of what is
@@ -109,11 +108,11 @@ func (r *Review) under(s setting, scheduled []int32, each func(*replay.Minute)) 
 		_, err := replay.Run(replay.Config{}, &w, r.start, scheduled, each)
 		return err
 	}
-	planned := r.floorsAt(s)
 	live, err := r.liveFloors(s)
 	if err != nil {
 		return err
 	}
+	planned := r.floorsAt(s)
 	if live == nil {
 		live = none
 	}
@@ -200,7 +199,7 @@ func (r *Review) floorsAt(s setting) []int32 {
 	return r.made.floors[s]
 }
 
-// multiples is [Review.floorsAt] for a multiple of the demand.
+// multiples is [Review.floorsAt] for a multiple of the demand. Beside live floors, it needs their sights.
 func (r *Review) multiples(level, times float64, besideLive bool) []int32 {
 	out := make([]int32, r.days*minutesADay)
 	if level == 0 {
@@ -238,16 +237,19 @@ func (r *Review) multiples(level, times float64, besideLive bool) []int32 {
 		return most
 	}
 	limit := replay.ScaleUpLimit(p.Workload.Behavior)
+	var ofLoad *schemas.Forecast // the newest one, whole
 	sequence, next, floor := replicas.NewSequence(policy), 0, int32(0)
 	for m := range out {
 		if since := time.Duration(m) * time.Minute; (since-delay)%every == 0 {
 			now := r.start.Add(since)
 			for ; next < len(forecasts) && !forecasts[next].Origin.Add(delay).After(now); next++ {
-				f := forecasts[next]
-				if besideLive && f.Resource == p.Workload.Load() {
-					f = replicas.WithoutBursts(f, r.timetableAt(now))
+				newest[forecasts[next].Resource] = forecasts[next]
+				if forecasts[next].Resource == p.Workload.Load() {
+					ofLoad = forecasts[next]
 				}
-				newest[f.Resource] = f
+			}
+			if besideLive && ofLoad != nil && r.made.sights[m].allowed != nil {
+				newest[ofLoad.Resource] = replicas.BesideLive(ofLoad, &r.made.sights[m].allowed.Rhythm)
 			}
 			floor = max(need(now), replicas.Ramp(limit, p.Workload.MaxReplicas, now.Add(every), need))
 			if paced {

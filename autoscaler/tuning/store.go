@@ -15,6 +15,8 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/forecast/pretrained"
+	"github.com/self-scaling/self-scaling/internal/learned"
+	"github.com/self-scaling/self-scaling/internal/minute"
 	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
@@ -70,8 +72,8 @@ func NewestTable(ctx context.Context, store *artifact.Store, now time.Time) (dai
 // than a week is known by the minute, is absent. The policy is that of the decision. If ctx
 // ends, Chosen returns the choices that it has made, and an error.
 //
-// The network that ships with the program forecasts, because one that was trained since has
-// seen the days that are replayed.
+// Forecasts begin with the weights that ship with the program, because those that were trained since have
+// seen the days that are replayed. The weights for live floors learn again, night by night.
 func Chosen(ctx context.Context, store *artifact.Store, decisions []schemas.Decision, end time.Time) (map[schemas.ComponentID]schemas.Choice, error) {
 	table := daily.Table{Day: end.Add(-day)}
 	err := extend(ctx, store, decisions, &table)
@@ -121,6 +123,9 @@ func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Deci
 		if err != nil {
 			return fmt.Errorf("read the histories: %w", err)
 		}
+		if err := readLoads(ctx, snapshot, histories, weeks, before, end); err != nil {
+			return fmt.Errorf("read the usage by the minute: %w", err)
+		}
 		// All processors take part. If ctx ends, the remaining components are skipped.
 		var group errgroup.Group
 		group.SetLimit(runtime.GOMAXPROCS(0))
@@ -152,6 +157,31 @@ func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Deci
 type measured struct {
 	samples.Minutes
 	scaled samples.Scaled
+	// followed and learned are those of [Past], for [minute.Span].
+	followed, learned samples.Load
+}
+
+// readLoads adds the loads up to an end to what is known of some components. Before has their earlier choices.
+func readLoads(ctx context.Context, s *samples.Snapshot, histories []schemas.History, known map[schemas.ComponentID]*measured, before map[schemas.ComponentID]*schemas.Choice, end time.Time) error {
+	var whole, withoutIdle []samples.Load
+	for i := range histories {
+		if h := &histories[i]; known[h.Component] != nil {
+			whole = append(whole, learned.LoadOf(h, 0))
+			if c := before[h.Component]; c != nil && c.IdleCPU > 0 {
+				withoutIdle = append(withoutIdle, learned.LoadOf(h, c.IdleCPU))
+			}
+		}
+	}
+	if err := errors.Join(s.Loads(ctx, whole, end.Add(-minute.Span), end), s.Loads(ctx, withoutIdle, end.Add(-minute.Span), end)); err != nil {
+		return err
+	}
+	for _, l := range whole {
+		known[l.Component].followed, known[l.Component].learned = l, l
+	}
+	for _, l := range withoutIdle {
+		known[l.Component].learned = l
+	}
+	return nil
 }
 
 // blank makes the usage of some periods unknown. Start is the time of the first minute.
@@ -206,6 +236,10 @@ func choose(d *schemas.Decision, h *schemas.History, week *measured, before *sch
 		MaxStep: p.MaxStep, Hold: p.Hold, Budget: p.Budget,
 		Measured: &replay.Trace{Start: w.Serving.Start, Values: week.CPU},
 		Live:     mayFollow(p, h.Requests), KeepsWindow: w.Load() != schemas.CPU || !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),
+	}
+	if start := end.Add(-minute.Span); week.followed.Metric == (w.Load() == schemas.Custom) {
+		past.Followed = &replay.Trace{Start: start, Values: learned.Readings(&week.followed, start, ignored, h.Series[schemas.Custom])}
+		past.Learned = &replay.Trace{Start: start, Values: learned.Readings(&week.learned, start, ignored, h.Series[schemas.Custom])}
 	}
 	c, ok, err := past.Choose(PriceOf(p.Protection))
 	if !ok {

@@ -93,6 +93,9 @@ type Past struct {
 	// Measured is the CPU usage by the minute if Series has the idle CPU of the pods, which the
 	// demand of the workload lacks.
 	Measured *replay.Trace
+	// Followed and Learned have the load by the minute for a longer time than the workload, and are optional.
+	// Live floors follow the first. They learn from the second, which lacks the idle CPU of the pods.
+	Followed, Learned *replay.Trace
 	// End is the end of the last day that is replayed.
 	End time.Time
 	// ForecastEvery is the time between two forecasts. 0 means as few as a choice needs.
@@ -193,9 +196,6 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 	}
 	if c.Floor, c.Fallback, err = s.floor(); err != nil {
 		return c, err
-	}
-	if r.past.follows() {
-		c.Timetable = r.timetableAt(end)
 	}
 	if s.limited {
 		if c.Larger, err = s.larger(&c.Floor); err != nil {
@@ -379,10 +379,10 @@ func (s *search) best(least schemas.Outcome, among []setting) (schemas.Outcome, 
 	if least.LivePrice == 0 {
 		return least, nil
 	}
-	// If rises announce themselves, live floors do most of the work, and the decided one may be low.
-	lean := settingOf(&least)
-	lean.quantile, lean.live = .5, careful*s.price
-	_, err := try(lean)
+	// The forecast of quarter hours may know what a nowcast does not, such as the days of the week.
+	planned := settingOf(&least)
+	planned.quantile = .9
+	_, err := try(planned)
 	return least, err
 }
 

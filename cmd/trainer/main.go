@@ -18,14 +18,18 @@ import (
 )
 
 const long = `
-Trains a network on one shard of the dataset of the same run. The network corrects
-the forecasts of the bank, a set of simple forecasts. The newest day is left out of
-the training, and every forecaster is tested on it. The network is accepted only if
-it was better than the bank there. Training starts from the weights that were last
-accepted for the shard.
+Trains on one shard of the dataset of the same run. Each component has a small network
+that forecasts its next minutes, for real-time floors. Training goes on from the
+component's accepted weights, or from the pretrained ones, with the last week of its
+minutes. Every seventh hour is never trained on. The new weights are accepted only if
+they are better on those hours.
 
-Holidays and events of a -calendar are left out. With -timezone, a day begins at
-midnight in the time zone of a service's users.
+Every forecaster of quarter hours is then tested on the newest day. Their network is
+trained only if most components of the shard are not measured by the minute, or with
+-quarter-hours. It is accepted only if it is better on days that it has not seen.
+
+For quarter hours, holidays and events of a -calendar are left out. With -timezone, a
+day begins at midnight in the time zone of a service's users.
 
 With -commit, the program trains nothing. It makes the models of all shards of the
 run the current ones.
@@ -55,6 +59,7 @@ func program() jobs.Program {
 		Drivers: stores.Drivers,
 		Flags: func(f *flag.FlagSet) {
 			f.BoolVar(&c.Commit, "commit", false, "accept the models of all shards instead of training")
+			f.BoolVar(&c.QuarterHours, "quarter-hours", false, "train the network for quarter hours even if the components are measured by the minute")
 			f.IntVar(&horizon, "horizon", 0, "how many `steps` ahead to forecast (default: $TRAIN_FUTURE_DAYS, else a day)")
 			f.IntVar(&c.Options.Season, "season", 0, "`steps` in a season; 0 means a day")
 			f.IntVar(&c.Options.Fit.Epochs, "epochs", c.Options.Fit.Epochs, "passes over the examples, at most")

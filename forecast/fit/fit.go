@@ -1,5 +1,5 @@
-// Package fit trains the weights of forecast/network and forecast/nowcast with Gorgonia.
-// It is the only package that links Gorgonia.
+// Package fit trains the weights of forecast/network and forecast/nowcast with Gorgonia, and
+// computes the gradients of the nightly training. It is the only package that links Gorgonia.
 package fit
 
 import (

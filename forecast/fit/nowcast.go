@@ -8,6 +8,7 @@ import (
 
 	"gorgonia.org/gorgonia"
 
+	"github.com/self-scaling/self-scaling/forecast/network"
 	"github.com/self-scaling/self-scaling/forecast/nowcast"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -28,7 +29,7 @@ func Nowcast(ctx context.Context, examples []Minute, steps int) (*nowcast.Weight
 	}
 	rng := rand.New(rand.NewPCG(1, 0x5e1f5ca1e))
 	w := nowcast.New(rng.NormFloat64)
-	m, err := newNowcastMachine(w, batch)
+	m, err := newNowcastMachine(w.Parts(), batch)
 	if err != nil {
 		return nil, fmt.Errorf("build the training graph: %w", err)
 	}
@@ -55,16 +56,17 @@ func Nowcast(ctx context.Context, examples []Minute, steps int) (*nowcast.Weight
 	return w, nil
 }
 
-func newNowcastMachine(w *nowcast.Weights, batch int) (*machine, error) {
+// newNowcastMachine takes the weights and the bias of each layer.
+func newNowcastMachine(parts []network.Part, batch int) (*machine, error) {
 	building.Lock()
 	defer building.Unlock()
 	const q = nowcast.NumLevels
 	levels := nowcast.Levels()
 	m := &machine{batch: batch, q: q, levels: levels[:], graph: gorgonia.NewGraph(), decay: weightDecay / 5}
 	b := &builder{graph: m.graph}
-	z, actual := m.input(b, "features", nowcast.NumFeatures), m.input(b, "actual", q)
-	parts, ones := w.Parts(), b.constant("ones", 1, batch, one)
-	for i := range w {
+	z, actual := m.input(b, "features", parts[0].Rows), m.input(b, "actual", q)
+	ones := b.constant("ones", 1, batch, one)
+	for i := range len(parts) / 2 {
 		if i > 0 {
 			z = b.one(gorgonia.Rectify, z)
 		}

@@ -6,7 +6,8 @@
 // a thousand exceeds, because these are the minutes that are short of pods.
 //
 // One small network serves all series. Package pretrained has its weights, and package fit trains
-// them.
+// them. self-scaling's own real-time floors use the [schemas.Rhythm] and the [Quantiles] of this package,
+// with a network that also knows the minutes of earlier days and is trained for each workload.
 package nowcast
 
 import (

@@ -37,6 +37,8 @@ type Options struct {
 	Initial *network.Weights
 	// Scratch starts the training from the bank instead.
 	Scratch bool
+	// ScoreOnly keeps the initial network, and only tests the forecasters.
+	ScoreOnly bool
 	// Before is the model of the training before, whose records continue; nil if there is
 	// none.
 	Before *schemas.Model
@@ -113,7 +115,9 @@ func Train(ctx context.Context, histories []schemas.History, o Options) (*schema
 	// If the training finds nothing better, the weights before stay. They were accepted
 	// once, and the record of each series knows their errors.
 	weights := o.Initial
-	if nights := rest(o.Before, m, targets); nights > 0 && !o.Scratch {
+	if o.ScoreOnly {
+		m.Verdict = "not trained: the forecasters of quarter hours were only tested"
+	} else if nights := rest(o.Before, m, targets); nights > 0 && !o.Scratch {
 		m.Fruitless, m.Rested = o.Before.Fruitless, o.Before.Rested+1
 		next := m.To.Add(time.Duration(nights*m.Period) * m.Step)
 		m.Verdict = fmt.Sprintf("not trained: trainings that found nothing better in a row: %d; the next one is on %s", m.Fruitless, next.Format(time.DateOnly))

@@ -147,66 +147,55 @@ type builder struct {
 	snapshot     *samples.Snapshot
 	input        artifact.Input
 	from, to     time.Time
-	decisions    string // see [decisionsLabel]
+	decisions    uint64 // see [datasets.Source]
 }
 
 // plan stores the input of the dataset before any of it is written: the head of the
 // table, the window, and the decisions that say what is ignored. A run that was killed and started again reads its plan. It
 // therefore creates the same bytes, even if the table has changed.
 func (b *builder) plan(ctx context.Context, now time.Time, days int) error {
-	table := samples.New(b.store, samples.Options{})
-	plan, err := b.store.ReadManifest(ctx, schemas.ManifestKey(b.run, datasets.StepName, planShard))
-	switch {
-	case schemas.CodeOf(err) == schemas.CodeNotFound:
-		if b.snapshot, err = table.Snapshot(ctx); err != nil {
+	source, err := datasets.SourceOf(ctx, b.store, b.run)
+	if schemas.CodeOf(err) == schemas.CodeNotFound {
+		if err := b.newPlan(ctx, now, days); err != nil {
 			return err
 		}
-		if plan, err = b.newPlan(ctx, now, days); err != nil {
-			return err
-		}
-	case err != nil:
-		return err
-	default:
-		number, err := strconv.ParseUint(plan.Labels["head"], 10, 64)
-		if err != nil {
-			return schemas.Errorf(schemas.CodeCorrupt, "manifest %s: label head must be a number, but is %q", plan.Key(), plan.Labels["head"])
-		}
-		head, err := b.store.ReadHead(ctx, schemas.SamplesHead, number)
-		if err != nil {
-			return err
-		}
-		if b.snapshot, err = table.At(head); err != nil {
-			return err
-		}
+		source, err = datasets.SourceOf(ctx, b.store, b.run)
 	}
-	b.from, b.to, b.decisions = plan.From, plan.To, plan.Labels[decisionsLabel]
-	b.input, err = b.snapshot.Head.Input()
+	if err != nil {
+		return err
+	}
+	if b.snapshot, err = samples.New(b.store, samples.Options{}).At(source.Samples); err != nil {
+		return err
+	}
+	b.from, b.to, b.decisions = source.From, source.To, source.Decisions
+	b.input, err = source.Samples.Input()
 	return err
 }
 
-// planShard is the shard of the plan in the manifests of a run. No real shard has this
-// id.
-const planShard = "plan"
-
-func (b *builder) newPlan(ctx context.Context, now time.Time, days int) (artifact.Manifest, error) {
-	head := b.snapshot.Head
-	b.from, b.to = b.snapshot.Window(now, days)
-	if first := head.Manifest.From; b.from.Before(first) {
-		b.from = first
-	}
-	if !b.from.Before(b.to) {
-		return artifact.Manifest{}, schemas.Errorf(schemas.CodeNotFound, "dataset: the table of samples must have a whole bucket before %s, but begins at %s", now.Format(time.RFC3339), head.Manifest.From.Format(time.RFC3339))
-	}
+func (b *builder) newPlan(ctx context.Context, now time.Time, days int) error {
 	var err error
+	if b.snapshot, err = samples.New(b.store, samples.Options{}).Snapshot(ctx); err != nil {
+		return err
+	}
+	head := b.snapshot.Head
+	source := datasets.Source{Samples: head}
+	source.From, source.To = b.snapshot.Window(now, days)
+	if first := head.Manifest.From; source.From.Before(first) {
+		source.From = first
+	}
+	if !source.From.Before(source.To) {
+		return schemas.Errorf(schemas.CodeNotFound, "dataset: the table of samples must have a whole bucket before %s, but begins at %s", now.Format(time.RFC3339), head.Manifest.From.Format(time.RFC3339))
+	}
 	if b.input, err = head.Input(); err != nil {
-		return artifact.Manifest{}, err
+		return err
 	}
-	m := b.manifest(planShard)
-	m.Labels["head"] = strconv.FormatUint(head.Number, 10)
-	if err := b.noteDecisions(ctx, &m); err != nil {
-		return artifact.Manifest{}, err
+	if source.Decisions, err = b.newestDecisions(ctx); err != nil {
+		return err
 	}
-	return b.store.CommitManifest(ctx, m.Key(), m)
+	m := b.manifest("")
+	source.Plan(&m)
+	_, err = b.store.CommitManifest(ctx, m.Key(), m)
+	return err
 }
 
 // write stores one shard and commits its manifest.

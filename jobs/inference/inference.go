@@ -29,6 +29,8 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/autoscaler/framework/runtime"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
+	"github.com/self-scaling/self-scaling/internal/learned"
+	"github.com/self-scaling/self-scaling/internal/minute"
 	"github.com/self-scaling/self-scaling/jobs"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
@@ -193,7 +195,8 @@ const atOnce = 256
 
 // passSize returns the number of components in one pass.
 func passSize(buckets int) int {
-	return max(1, passBytes/max(1, 40*buckets)) // mean and maximum of two resources, and the pods
+	// A bucket has the mean and the maximum of two resources, and the pods. A minute has the load.
+	return max(1, passBytes/(40*max(0, buckets)+4*int(minute.PatternSpan/time.Minute)))
 }
 
 // plan makes the forecasts and the decisions of a run. Previous has the decisions of the
@@ -203,7 +206,7 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 	if err != nil {
 		return nil, err
 	}
-	trained, modelInputs, err := latestModels(ctx, env)
+	trained, number, modelInputs, err := latestModels(ctx, env)
 	if err != nil {
 		return nil, err
 	}
@@ -236,7 +239,7 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 	}
 	p.writer = forecasts.NewWriter(env.Store, env.Version, *set)
 	p.inputs = append(inputs, modelInputs...)
-	before := byComponent(previous)
+	before, current := byComponent(previous), learned.CurrentOf(number, trained)
 	for part := range slices.Chunk(ids, passSize(int(set.DataUntil.Sub(from)/snapshot.Step()))) {
 		histories, err := snapshot.Histories(ctx, part, from, set.DataUntil)
 		if err != nil {
@@ -245,6 +248,10 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 		problems, err := loadProblems(ctx, snapshot, part, catalog, set.DataUntil)
 		if err != nil {
 			return nil, fmt.Errorf("read the state of the loads: %w", err)
+		}
+		minutes, err := readMinutes(ctx, snapshot, histories, choices, from, set.DataUntil)
+		if err != nil {
+			return nil, fmt.Errorf("read the usage by the minute: %w", err)
 		}
 		for few := range slices.Chunk(histories, atOnce) {
 			candidates := make([]*framework.Candidate, len(few))
@@ -256,6 +263,7 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 					return nil, err
 				}
 				tuning.Prepare(candidates[i], choices[few[i].Component])
+				minutes.complete(candidates[i], current)
 			}
 			if err := balance.Charge(ctx, snapshot, candidates, choices, set.DataUntil); err != nil {
 				return nil, fmt.Errorf("count what floors have cost: %w", err)
@@ -360,23 +368,23 @@ func inputOf(h artifact.Head) ([]artifact.Input, error) {
 	return []artifact.Input{in}, err
 }
 
-// latestModels returns the newest models. Forecasters without a model also work if there
-// are none.
-func latestModels(ctx context.Context, env jobs.Env) ([]models.Trained, []artifact.Input, error) {
+// latestModels returns the newest models, and the number of their entry. Forecasters without a model also work
+// if there are none.
+func latestModels(ctx context.Context, env jobs.Env) ([]models.Trained, uint64, []artifact.Input, error) {
 	trained, head, err := models.Latest(ctx, env.Store)
 	switch {
 	case errors.Is(err, artifact.ErrNotFound):
 		env.Log.InfoContext(ctx, "no model has been trained yet")
-		return nil, nil, nil
+		return nil, 0, nil, nil
 	case err != nil && schemas.CodeOf(err) == schemas.CodeUnavailable:
-		return nil, nil, fmt.Errorf("read the models: %w", err)
+		return nil, 0, nil, fmt.Errorf("read the models: %w", err)
 	case err != nil:
 		// The run continues without the models, because the bank needs none.
 		env.Log.WarnContext(ctx, "the models cannot be used", "error", err.Error())
-		return nil, nil, nil
+		return nil, 0, nil, nil
 	}
 	inputs, err := inputOf(head)
-	return trained, inputs, err
+	return trained, head.Number, inputs, err
 }
 
 // NewCandidate returns the candidate of a component for the plugins.

@@ -1,5 +1,6 @@
-// Package trainer is the step that trains. It trains a network on one shard of a dataset
-// and stores the model. With Commit, it makes the models of all shards the current ones.
+// Package trainer is the step that trains. For each component of one shard of a dataset, it trains the network
+// for real-time floors on the component's own minutes. It then tests the forecasters of quarter hours, and
+// stores the model. With Commit, it makes the models of all shards the current ones.
 package trainer
 
 import (
@@ -23,6 +24,9 @@ type Config struct {
 	// Commit makes the models of all shards of the run the current ones, instead
 	// of training a shard.
 	Commit bool
+	// QuarterHours trains the network that forecasts quarter hours in any case. By default, that is done only
+	// for a shard in which most components are not measured by the minute.
+	QuarterHours bool
 	// Calendars exclude days from the training, and have the time zones of
 	// services. Nil excludes nothing, and the time zone is UTC.
 	Calendars *calendar.Calendars
@@ -56,19 +60,27 @@ func (c Config) train(ctx context.Context, env jobs.Env) error {
 	inputs := []artifact.Input{input}
 	o := c.Options
 	o.CodeVersion = env.Version
-	o.Fit.Progress = func(epoch, epochs int, _ float64) { env.Report(epoch, epochs) }
-	before, head, err := c.before(ctx, env)
+	before, err := previousModels(ctx, env)
 	if err != nil {
 		return err
 	}
-	if before != nil {
-		o.Initial, o.Before = before.Weights, before.Model
-		in, err := head.Input()
+	if own := before.of(env.Shard); own != nil {
+		o.Initial, o.Before = own.Weights, own.Model
+	}
+	if len(before.shards) > 0 {
+		in, err := before.head.Input()
 		if err != nil {
 			return err
 		}
 		inputs = append(inputs, in)
 	}
+	byMinute, err := learnMinutes(ctx, env, histories, before)
+	if err != nil {
+		return fmt.Errorf("learn from the minutes: %w", err)
+	}
+	o.ScoreOnly = o.ScoreOnly || byMinute.measured() && !c.QuarterHours && !o.Scratch
+	done := len(byMinute.learning)
+	o.Fit.Progress = func(epoch, epochs int, _ float64) { env.Report(done+epoch, done+epochs) }
 	from, to := span(histories)
 	for i := range histories {
 		view(&histories[i], c.Calendars)
@@ -77,22 +89,24 @@ func (c Config) train(ctx context.Context, env jobs.Env) error {
 	if err != nil {
 		return err
 	}
-	m.DatasetSum, m.CalendarSum = data.Sum, c.Calendars.Sum()
+	m.DatasetSum, m.CalendarSum, m.Learning = data.Sum, c.Calendars.Sum(), byMinute.learning
 	if c.Calendars != nil {
 		m.From, m.To = from, to // in UTC, not in local time
 	}
-	if before != nil {
-		if note := models.RecordOf(head).Note(); note != "" {
-			m.Verdict += "; " + note
-		}
+	if note := models.RecordOf(before.head).Note(); note != "" {
+		m.Verdict += "; " + note
 	}
 	if m.To.IsZero() { // there are no measurements
 		m.From, m.To = data.From, data.To
 	}
-	if _, err := models.Write(ctx, env.Store, env.Run, env.Version, models.Trained{Shard: env.Shard, Model: m, Weights: weights}, inputs); err != nil {
+	files, err := byMinute.weights.Put(ctx, env.Store, m.To)
+	if err != nil {
+		return fmt.Errorf("keep the weights: %w", err)
+	}
+	if _, err := models.WriteWith(ctx, env.Store, env.Run, env.Version, models.Trained{Shard: env.Shard, Model: m, Weights: weights}, inputs, files); err != nil {
 		return fmt.Errorf("keep the model: %w", err)
 	}
-	env.Log.InfoContext(ctx, "trained", "shard", env.Shard, "components", len(histories), "examples", m.Examples, "steps", m.Steps, "verdict", m.Verdict)
+	env.Log.InfoContext(ctx, "trained", "shard", env.Shard, "components", len(histories), "ownWeights", len(byMinute.weights), "examples", m.Examples, "steps", m.Steps, "verdict", m.Verdict)
 	return nil
 }
 
@@ -123,26 +137,33 @@ func span(histories []schemas.History) (from, to time.Time) {
 	return from, to
 }
 
-// before returns the last accepted model of the shard. It returns nil if there is none,
-// or if it cannot be read or trained further. The training then starts from the
-// beginning.
-func (c Config) before(ctx context.Context, env jobs.Env) (*models.Trained, artifact.Head, error) {
+// previous is the entry of the models that a training goes on from. The zero value is none.
+type previous struct {
+	head   artifact.Head
+	shards []models.Trained
+}
+
+// previousModels returns the current models. There are none if they cannot be read. The training then starts
+// from the beginning.
+func previousModels(ctx context.Context, env jobs.Env) (*previous, error) {
 	trained, head, err := models.Latest(ctx, env.Store)
-	if err != nil {
-		if schemas.CodeOf(err) == schemas.CodeUnavailable {
-			return nil, artifact.Head{}, fmt.Errorf("read the model before: %w", err)
-		}
-		if !errors.Is(err, artifact.ErrNotFound) {
-			env.Log.WarnContext(ctx, "the model before cannot be used", "error", err.Error())
-		}
-		return nil, artifact.Head{}, nil
+	if schemas.CodeOf(err) == schemas.CodeUnavailable {
+		return nil, fmt.Errorf("read the model before: %w", err)
 	}
-	for _, t := range trained {
-		if t.Shard == env.Shard && t.Weights != nil {
-			return &t, head, nil
+	if err != nil && !errors.Is(err, artifact.ErrNotFound) {
+		env.Log.WarnContext(ctx, "the model before cannot be used", "error", err.Error())
+	}
+	return &previous{head, trained}, nil
+}
+
+// of returns the model of a shard, or nil if it has no network that can be trained further.
+func (p *previous) of(shard string) *models.Trained {
+	for _, t := range p.shards {
+		if t.Shard == shard && t.Weights != nil {
+			return &t
 		}
 	}
-	return nil, artifact.Head{}, nil
+	return nil
 }
 
 // accept makes the models of a run the current ones.

@@ -39,6 +39,11 @@ type Trained struct {
 // Write commits a shard's model under its run. A second call with the same model
 // succeeds.
 func Write(ctx context.Context, store *artifact.Store, run, version string, t Trained, inputs []artifact.Input) (artifact.Manifest, error) {
+	return WriteWith(ctx, store, run, version, t, inputs, nil)
+}
+
+// WriteWith is [Write] for a model with further files, which are stored already.
+func WriteWith(ctx context.Context, store *artifact.Store, run, version string, t Trained, inputs []artifact.Input, files []artifact.File) (artifact.Manifest, error) {
 	m := artifact.Manifest{
 		Kind: modelKind, Run: run, Step: StepName, Shard: t.Shard, Writer: version, Inputs: inputs,
 		From: t.Model.From, To: t.Model.To, Labels: map[string]string{"verdict": t.Model.Verdict},
@@ -63,6 +68,7 @@ func Write(ctx context.Context, store *artifact.Store, run, version string, t Tr
 		}
 		m.Files = append(m.Files, file)
 	}
+	m.Files = append(m.Files, files...)
 	return store.CommitManifest(ctx, m.Key(), m)
 }
 

@@ -40,7 +40,8 @@ import (
 // DefaultRetention is the default time for which samples are kept.
 const DefaultRetention = 28 * 24 * time.Hour
 
-// MinutesRetention is the time for which values by the minute are kept.
+// MinutesRetention is the time for which values by the minute are shown. The table keeps them for
+// [LearningRetention].
 const MinutesRetention = 8 * 24 * time.Hour
 
 // StepName is the step that stages samples.
@@ -195,7 +196,7 @@ func (t *Table) next(ctx context.Context, live []artifact.File, staged artifact.
 	for i, files := range [][]artifact.File{live, staged.Files} {
 		for _, f := range files {
 			key := dayTable{dayOf(f.From), f.Schema}
-			if key.day < oldest || columnar.ByMinute(key.schema) && key.day < dayOf(now.Add(-MinutesRetention)) {
+			if key.day < oldest || columnar.ByMinute(key.schema) && key.day < dayOf(now.Add(-LearningRetention)) {
 				r.Expired++
 				continue
 			}

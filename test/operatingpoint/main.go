@@ -44,14 +44,15 @@ func main() {
 	prices := flag.String("prices", "10,30,100", "prices of a bad minute")
 	each := flag.Bool("each", false, "show each component, too")
 	live := flag.Bool("live", true, "with live floors")
+	budget := flag.Float64("budget", 100*schemas.DefaultBudget, "the budget, in percent")
 	flag.Parse()
-	if err := run(os.Stdout, *data, *days, *skip, *prices, *each, *live); err != nil {
+	if err := run(os.Stdout, *data, *days, *skip, *prices, *each, *live, *budget/100); err != nil {
 		fmt.Fprintln(os.Stderr, "operatingpoint:", err)
 		os.Exit(1)
 	}
 }
 
-func run(out io.Writer, data string, days, skip int, prices string, each, live bool) error {
+func run(out io.Writer, data string, days, skip int, prices string, each, live bool, budget float64) error {
 	var among []tuning.Price
 	for _, s := range strings.Split(prices, ",") {
 		price, err := strconv.ParseFloat(s, 64)
@@ -70,7 +71,7 @@ func run(out io.Writer, data string, days, skip int, prices string, each, live b
 	for i := range series {
 		group.Go(func() (err error) {
 			past := component(&series[i], skip)
-			past.Live = live
+			past.Live, past.Budget = live, budget
 			if ours[i], err = walk(past, days, among); err == nil {
 				w := savings.Workload{Workload: past.Workload}
 				rivals[i], err = savings.Tuned(&w, past.End.Add(-time.Duration(days)*day), past.End, rivalPrices...)
@@ -128,15 +129,18 @@ func write(out io.Writer, prices []tuning.Price, series []traces.Trace, ours [][
 			tuned[i].Add(rivals[k][i])
 		}
 	}
+	var summary strings.Builder
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, "price\tseries\tminutes short\twith a floor\tcost\thot\tas advised\tcost\thot\tno forecast\tworst\tcalm ones pay\t")
 	for i, price := range prices {
 		var sum, quiet result
+		var weekly, costs []float64
 		worst := math.MinInt
 		for k := range ours {
 			r := &ours[k][i]
 			sum.add(r)
 			worst = max(worst, longer(r))
+			weekly, costs = append(weekly, float64(longer(r))*7*24*60/float64(r.alone.Minutes)), append(costs, cost(&r.best, &r.alone))
 			if r.alone.UnderProvisionedMinutes <= calm {
 				quiet.add(r)
 			}
@@ -145,17 +149,24 @@ func write(out io.Writer, prices []tuning.Price, series []traces.Trace, ours [][
 			}
 		}
 		line(w, price, "all", &sum, fmt.Sprintf("%.0f %%", without(tuned, &sum.alone, cost(&sum.best, &sum.alone))), worst, fmt.Sprintf("%+.1f %%", cost(&quiet.floor, &quiet.alone)-100))
+		fmt.Fprintf(&summary, "At the price %g, the median component has %+.1f bad minutes a week for %+.1f %% of the cost as advised, and the worst one %+.1f bad minutes. Pod starts are %.0f %%.\n",
+			float64(price), median(weekly), median(costs)-100, slices.Max(weekly), percent(float64(sum.best.Starts), float64(sum.alone.Starts)))
 	}
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Fprint(out, `
+	_, err := fmt.Fprint(out, "\n", summary.String(), `
 Bad minutes and cost (replica-hours) are in percent of the autoscaler alone. Hot is the share of minutes
 in which pods use more than 90 % of their request. "No forecast" has the minutes that an autoscaler leaves at the same
 cost if its target and stabilization are chosen for each day by such a price, but without floors. "Worst" has the
 minutes that a component is short for longer than with its autoscaler alone.
 `)
 	return err
+}
+
+func median(values []float64) float64 {
+	sorted := slices.Sorted(slices.Values(values))
+	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }
 
 func longer(r *result) int {

@@ -75,21 +75,35 @@ const rolledBack = data => [
   data.hold && 'New trainings do not replace these models until somebody lets them.',
 ].filter(Boolean).join(' ');
 
+// inUse says whose weights make the real-time floors, and what training has gained.
+function inUse(learned) {
+  if (!learned) return 'All workloads use the pretrained model.';
+  const {components, trained, gain} = learned;
+  if (trained === 0) return 'All workloads use the pretrained model. No training has improved on it yet. Training needs about a day of usage by the minute.';
+  const others = trained < components ? ' The others use the pretrained model.' : '';
+  return `${trained.toLocaleString('en')} of ${format.count(components, 'workload')} ${trained === 1 ? 'uses a model that was trained on its' : 'use a model that was trained on their'} own usage.${others} `
+    + `On hours that no training has seen, the median trained model has a ${format.percent(gain)} lower forecast error than the pretrained one.`;
+}
+
 function Models({data}) {
-  if (data.items.length === 0) return html`<div class="card"><${Empty} title="No model yet">Until the first training, forecasts use the model that ships with self-scaling.<//></div>`;
+  if (data.items.length === 0) return html`<div class="card"><${Empty} title="No training yet">Until the first training, all workloads use the pretrained models that ship with self-scaling.<//></div>`;
+  const trained = data.items.filter(m => m.trained).length;
   return html`<section class="card" aria-labelledby="models">
     <h2 id="models">Models in use</h2>
     ${(data.rolledBackFrom || data.hold) && html`<p class="note warn">${rolledBack(data)}</p>`}
+    <h3>Real-time floors</h3>
+    <p>${inUse(data.learned)}</p>
+    <h3>Forecast-based floors</h3>
+    <p>${trained === 0 ? 'All workloads use the pretrained model.' : `A trained model is in use in ${trained} of ${format.count(data.items.length, 'shard')}.`} This model is trained only where usage is not measured by the minute.</p>
     <dl class="facts">
       <${Fact} name="Training">number <span class="num">${data.number}</span>${data.accepted && html`, from run <a href=${`#/runs/${encodeURIComponent(data.accepted)}`}>${data.accepted}</a>`}<//>
-      <${Fact} name="Learned from data until"><${Time} at=${data.until} /><//>
-      <${Fact} name="Parts"><span class="num">${data.items.length}</span><//>
-      <${Fact} name="With a network"><span class="num">${data.items.filter(m => m.weightsSum).length}</span><//>
+      <${Fact} name="With usage until"><${Time} at=${data.until} /><//>
+      ${data.learned && html`<${Fact} name="Improved by it"><span class="num">${data.learned.accepted}</span> of ${format.count(data.learned.components, 'workload')}<//>`}
     </dl>
     <details class="as-table"><summary>Show each part</summary>
       <div class="scroll" tabindex="0" role="region" aria-label="Models by part"><table>
-        <thead><tr><th scope="col">Part</th><th scope="col">Network</th><th scope="col">Verdict</th><th scope="col" class="right">Series</th></tr></thead>
-        <tbody>${data.items.map(m => html`<tr key=${m.shard}><th scope="row" class="mono">${m.shard}</th><td>${m.weightsSum ? html`<${Badge} look="good">accepted<//>` : html`<${Badge}>none<//>`}</td><td class="wrap">${m.verdict}</td><td class="right num">${m.series}</td></tr>`)}</tbody>
+        <thead><tr><th scope="col">Shard</th><th scope="col">Model for forecast-based floors</th><th scope="col">Result of the training</th><th scope="col" class="right">Series</th></tr></thead>
+        <tbody>${data.items.map(m => html`<tr key=${m.shard}><th scope="row" class="mono">${m.shard}</th><td>${m.trained ? html`<${Badge} look="good">trained<//>` : html`<${Badge}>pretrained<//>`}</td><td class="wrap">${m.verdict}</td><td class="right num">${m.series}</td></tr>`)}</tbody>
       </table></div>
     </details>
   </section>`;

@@ -73,10 +73,11 @@ func newModels(do *Commands, console Console) *cobra.Command {
 		Long: `models shows the trained models of an installation or of a store, and goes back to an
 earlier one.
 
-Every training stores a record: the weights of the network, the scores of all
-forecasters on a day that was not trained on, the hash of the data, the version of
-the code and the seed. The newest accepted record is current. Forecasts are made with
-it. Records are never changed: a rollback adds a new record.
+Every training stores a record: the weights that each workload's real-time floors use, the
+network for quarter hours, the scores of all forecasters on a day that was not trained on,
+the hash of the data, the version of the code and the seed. Where a training has found
+nothing better, the record keeps the weights from before, which may be the pretrained ones.
+The newest record is current. Records are never changed: a rollback adds a new record.
 
 A model is named by the run that trained it, by the number of its record, or by
 the word current.`,
@@ -99,10 +100,14 @@ func newModelsList(do *Commands, console Console) *cobra.Command {
 		Long: `list prints one line a record, the newest first; * marks the current one.
 
   learned from   the first and the last day of the usage
-  loss           mean pinball loss of the network on the newest day, which was not
-                 trained on, in units of the bank's mean absolute error
+  in use         pretrained, or for how many workloads real-time floors have weights
+                 that were trained on their own usage
+  gain           how much lower the forecast error of those weights is than that of the
+                 pretrained ones, on hours that no training has seen; the median
+  loss           mean pinball loss of the network for quarter hours on the newest day, in
+                 units of the bank's mean absolute error; only if that network was trained
   bank           the loss of the bank, which needs no network
-  networks       number of shards with an accepted network, and number of shards`,
+  networks       number of shards in which that network is a trained one, and of all shards`,
 		Example: `  selfscale models list --store result/store
   selfscale models list --store 's3://bucket/prefix?endpoint=minio:9000' -o json`,
 		Args: noArgs,
@@ -122,7 +127,9 @@ func newModelsShow(do *Commands, console Console) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show MODEL",
 		Short: "Show one model with its data, code and scores",
-		Long: `show prints the data and the code that a model was made from, and its scores.
+		Long: `show prints the data and the code that a model was made from, and its scores. For each
+workload, it says which weights its real-time floors use, what they have gained over the
+pretrained ones, and how this training has ended.
 
 A score is the error of a forecaster divided by that of repeating the day before. It
 is a geometric mean over all series, for each part of the next day. Below 1 is better.

@@ -45,8 +45,12 @@ func newReplay(run Func[ReplayOptions], console Console) *cobra.Command {
 		Short: "Try other ways to scale your own services on their last days",
 		Long: `replay tries several ways to scale workloads on their last days, minute by minute, and
 prints what each comes to: the present HPA, a lower target, a longer stabilization, floors by
-a timetable, floors as of yesterday, self-scaling, and a perfect forecast. It reads what
-selfscale report reads, and changes nothing.
+a timetable, floors as of yesterday, two published rules, self-scaling, and a perfect
+forecast. It reads what selfscale report reads, and changes nothing.
+
+The published rules are last week's maximum of the next half hour, as in the KEDA trigger of
+Grafana Mimir, and half the most pods of this hour of the week, from 3 to 10, as in Mercari's
+Tortoise.
 
 --policy and --against try ScalingPolicies from files. --target tries target utilizations,
 with the HPA alone and with self-scaling. With a --plot, the ways are drawn as points: the

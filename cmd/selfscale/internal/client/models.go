@@ -86,20 +86,20 @@ func ListModels(ctx context.Context, o cli.ModelsOptions, c cli.Console) error {
 		return err
 	}
 	if len(entries) == 0 {
-		_, err := fmt.Fprintln(c.Out, "No model has been trained yet. Forecasts use the one that ships with the program.")
+		_, err := fmt.Fprintln(c.Out, "No model has been trained yet. All workloads use the pretrained models that ship with the program.")
 		return err
 	}
 	t := cli.NewTable(
 		cli.Left(""), cli.Right("NUMBER"), cli.Left("RUN"), cli.Left("LEARNED FROM"),
 		cli.Wide(cli.Right("COMPONENTS")), cli.Wide(cli.Right("NETWORKS")),
-		cli.Right("LOSS"), cli.Wide(cli.Right("BANK")), cli.Left("NOTE"),
+		cli.Right("LOSS"), cli.Wide(cli.Right("BANK")), cli.Left("IN USE"), cli.Right("GAIN"), cli.Left("NOTE"),
 	)
 	for _, e := range entries {
 		mark := ""
 		if e.Current {
 			mark = "*"
 		}
-		t.Row(mark, strconv.FormatUint(e.Number, 10), e.Run, days(e), strconv.Itoa(e.Components), fmt.Sprintf("%d of %d", e.Networks, e.Shards), score(e.Loss), score(e.BankLoss), note(e))
+		t.Row(mark, strconv.FormatUint(e.Number, 10), e.Run, days(e), strconv.Itoa(e.Components), fmt.Sprintf("%d of %d", e.Networks, e.Shards), score(e.Loss), score(e.BankLoss), inUse(e), medianGain(e), note(e))
 	}
 	return show(c, o.Output, t)
 }
@@ -210,10 +210,12 @@ func sideBySide(w io.Writer, all ...detail) error {
 	}
 	row("record", func(d *detail) string { return strconv.FormatUint(d.Number, 10) })
 	row("learned from", func(d *detail) string { return days(d.ModelEntry) })
+	row("in use", func(d *detail) string { return inUse(d.ModelEntry) })
+	row("median gain", func(d *detail) string { return medianGain(d.ModelEntry) })
 	row("components", func(d *detail) string { return strconv.Itoa(d.Components) })
 	row("examples", func(d *detail) string { return strconv.Itoa(d.Examples) })
 	row("training steps", func(d *detail) string { return strconv.Itoa(d.Steps) })
-	row("networks", func(d *detail) string { return fmt.Sprintf("%d of %d shards", d.Networks, d.Shards) })
+	row("networks", func(d *detail) string { return fmt.Sprintf("trained in %d of %d shards", d.Networks, d.Shards) })
 	row("loss", func(d *detail) string { return score(d.Loss) })
 	row("bank's loss", func(d *detail) string { return score(d.BankLoss) })
 	row("code", func(d *detail) string { return d.CodeVersion })
@@ -225,6 +227,9 @@ func sideBySide(w io.Writer, all ...detail) error {
 		return err
 	}
 	fmt.Fprintln(w)
+	if err := learning(w, all); err != nil {
+		return err
+	}
 	if err := standings(w, all); err != nil {
 		return err
 	}

@@ -13,11 +13,11 @@ import (
 func TestTheReportKeepsToItsBudgetAndNamesWhatThatLimits(t *testing.T) {
 	var o cli.ReportOptions
 	o.History = nineDays(t, "time,cpu,cpu_request", func(at int, _ float64) string {
-		cores := 1
-		if at/60%20 == 7 {
+		cores := .1
+		if at/60%10 == 7 {
 			cores = 8
 		}
-		return fmt.Sprintf("%d,%d,0.5", at, cores)
+		return fmt.Sprintf("%d,%g,0.5", at, cores)
 	})
 	o.Budget = ptr.To[int32](10)
 	tight := write(t, o, hpaOn(2, onCPU))

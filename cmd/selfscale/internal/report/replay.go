@@ -177,6 +177,8 @@ func waysOf(o *cli.ReplayOptions) []tried {
 		tried{"HPA that scales down after 30 minutes", always(savings.Way{Stabilization: 30 * time.Minute})},
 		tried{"floors by a timetable (cron)", always(savings.Way{Floors: savings.Cron})},
 		tried{"floors as needed yesterday", always(savings.Way{Floors: savings.Yesterday})},
+		tried{"last week's maximum of the next half hour", always(savings.Way{Floors: savings.LastWeek})},
+		tried{"half the most pods of this hour of the week", always(savings.Way{Floors: savings.HalfOfHour})},
 		tried{"self-scaling", always(ours)},
 		tried{perfect, always(savings.Way{Floors: savings.Perfect})},
 	)

@@ -20,6 +20,8 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/live"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
+	"github.com/self-scaling/self-scaling/internal/learned"
+	"github.com/self-scaling/self-scaling/internal/minute"
 	"github.com/self-scaling/self-scaling/jobs"
 	"github.com/self-scaling/self-scaling/jobs/collector"
 	"github.com/self-scaling/self-scaling/jobs/inference"
@@ -32,7 +34,7 @@ import (
 )
 
 // quick calls what an installation calls, at a small part of its cost: histories stay in memory
-// between the nights, forecasts end after an hour, and the network is not trained.
+// between the nights, forecasts end after an hour, and the training has the hand-written gradient.
 type quick struct {
 	t       *testing.T
 	cluster *demo.Cluster
@@ -46,6 +48,8 @@ type quick struct {
 	recent       map[schemas.ComponentID][]*schemas.Sample // for the budget
 	decisions    []schemas.Decision
 	night        daily.Table
+	minutes      map[schemas.ComponentID][]float64 // of the load, from the start of its history
+	models       map[schemas.ComponentID]minute.Model
 	followers    []live.Follower
 	plateaus     map[schemas.ComponentID]*schemas.Level
 	flat         map[schemas.ComponentID]bool // since the last decisions
@@ -57,6 +61,7 @@ func newQuick(t *testing.T, cluster *demo.Cluster) *quick {
 	profile.Horizon = framework.Duration(time.Hour)
 	q := &quick{
 		t: t, cluster: cluster, store: artifact.New(membucket.New(nil), artifact.Options{}), read: demo.ReplayStart, stored: demo.ReplayStart,
+		minutes: map[schemas.ComponentID][]float64{}, models: map[schemas.ComponentID]minute.Model{},
 		recent:    map[schemas.ComponentID][]*schemas.Sample{},
 		histories: map[schemas.ComponentID]*schemas.History{}, followers: make([]live.Follower, len(cluster.Source().Components())), flat: map[schemas.ComponentID]bool{},
 	}
@@ -72,6 +77,7 @@ func (q *quick) minute() {
 		q.decide(now)
 		if now.Equal(now.Truncate(day)) {
 			q.review(now)
+			q.train(now)
 		}
 	}
 	floors := map[schemas.ComponentID]schemas.LiveFloor{}
@@ -117,6 +123,13 @@ func (q *quick) decide(now time.Time) {
 		k.Plateau = q.plateaus[id]
 		q.decider.Ignore(k)
 		tuning.Prepare(k, q.night.Of(id).Choice)
+		if k.Live != nil {
+			all := q.minutes[id]
+			week := all[max(0, len(all)-int(minute.PatternSpan/time.Minute)):]
+			start := now.Add(-time.Duration(len(week)) * time.Minute)
+			learned.Current{}.Complete(id, k.Live, k.Policy.LeadTime, start, slices.Concat(k.Policy.Ignored, k.Incidents).Blank(week, start, time.Minute))
+			k.Live.Weights = q.models[id].Weights
+		}
 		q.recentPast(id).Charge(k, q.night.Of(id).Choice)
 		candidates = append(candidates, k)
 	}
@@ -151,6 +164,14 @@ func (q *quick) remember(s *schemas.Sample) error {
 	if s.Custom == nil {
 		h.Requests = s.Scaling.Setup.Requests
 	}
+	load := s.Minutes[schemas.CPU]
+	if h.Series[schemas.Custom] != nil {
+		load = s.Minutes[schemas.Custom]
+	}
+	if load == nil {
+		load = slices.Repeat([]float64{math.NaN()}, len(s.Scaling.Pods))
+	}
+	q.minutes[s.Component] = append(q.minutes[s.Component], load...)
 	h.Pods = append(h.Pods, float64(*s.Replicas))
 	recent := q.recent[s.Component]
 	q.recent[s.Component] = append(recent[max(0, len(recent)-4):], s)
@@ -182,6 +203,26 @@ func (q *quick) collect(now time.Time) {
 		env := jobs.Env{Store: q.store, Log: slog.New(slog.DiscardHandler), Run: fmt.Sprint("collect-", now.Unix()), Now: now, Version: "test"}
 		check(q.t, collector.New(q.cluster.Source(), collector.Options{Backfill: now.Sub(q.stored)})(q.t.Context(), env))
 		q.stored = now
+	}
+}
+
+func (q *quick) train(now time.Time) {
+	snapshot, err := samples.New(q.store, samples.Options{}).Snapshot(q.t.Context())
+	check(q.t, err)
+	var workloads []learned.Workload
+	for i := range q.decisions {
+		if w, ok := learned.WorkloadOf(q.histories[q.decisions[i].Component], &q.decisions[i]); ok {
+			w.Model = q.models[w.Component]
+			workloads = append(workloads, w)
+		}
+	}
+	slices.SortFunc(workloads, func(a, b learned.Workload) int { return a.Component.Compare(b.Component) })
+	training := learned.Training{Snapshot: snapshot, From: demo.ReplayStart, To: now, NewGradient: func() (minute.Gradient, func(), error) {
+		return minute.Backpropagation(), func() {}, nil
+	}}
+	check(q.t, training.Run(q.t.Context(), workloads))
+	for _, w := range workloads {
+		q.models[w.Component] = w.Model
 	}
 }
 

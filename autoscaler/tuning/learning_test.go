@@ -1,7 +1,9 @@
 package tuning_test
 
 import (
+	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
 	"github.com/self-scaling/self-scaling/forecast/bank"
+	"github.com/self-scaling/self-scaling/internal/learned"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -54,7 +57,9 @@ func TestADecisionLeavesRegularBurstsToLiveFloors(t *testing.T) {
 	decide := func(moves, event bool) schemas.Decision {
 		k := &framework.Candidate{Now: now, Moves: moves, Policy: policy(), Series: p.Series, Requests: p.Workload.Requests}
 		k.Policy.CPUUtilizationFrom = "HorizontalPodAutoscaler/web"
-		tuning.Prepare(k, &c)
+		if tuning.Prepare(k, &c); k.Live != nil {
+			learned.Current{}.Complete(k.Component, k.Live, 2*time.Minute, cpu.Start, readings[:len(readings)-45])
+		}
 		return replicas.Plan(replicas.Input{
 			Now: now, Interval: schemas.DefaultStep, Policy: k.Policy, Requests: k.Requests, Moves: moves, Live: k.Live, Event: event,
 			Forecasts: map[schemas.Resource]*schemas.Forecast{schemas.CPU: f},
@@ -67,5 +72,57 @@ func TestADecisionLeavesRegularBurstsToLiveFloors(t *testing.T) {
 	floor := new(live.Follower).Follow(d.Live, 2*time.Minute, readings[:len(readings)-44], now).Floor()
 	if floor.Replicas < 15 || !strings.HasPrefix(floor.Message, "a burst usually comes") {
 		t.Errorf("the live floor is %+v, want that of the burst", floor)
+	}
+}
+
+func TestAJobWhoseHeightFollowsTheDayGetsItsPodsAndSaves(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	p := past(func(at time.Time) float64 {
+		if at.Minute() != 0 {
+			return 0
+		}
+		return 10 + 2*math.Sin(2*math.Pi*float64(at.Hour())/24) + .6*rng.NormFloat64()
+	})
+	p.Live = true
+	if c := chosen(t, p, tuning.Balanced); c.Alone.Short < 160 || c.Best.Short > 10 || c.Best.Hours >= c.Alone.Hours {
+		t.Errorf("%+v, and alone %+v; want at most 10 of 168 bad minutes, and fewer replica-hours", c.Best, c.Alone)
+	}
+}
+
+func TestAnotherFutureChangesNoEarlierFloor(t *testing.T) {
+	turn := today.Add(-day - 5*time.Hour - 7*time.Minute)
+	floors := func(later float64) (before, after []int32) {
+		rng := rand.New(rand.NewPCG(1, 1))
+		p := past(func(at time.Time) float64 {
+			v := 4 * math.Exp(.2*rng.NormFloat64())
+			if at.Minute()%20 == 3 {
+				v += 5
+			}
+			if !at.Before(turn) {
+				v = later * (v + float64(at.Minute()%7))
+			}
+			return v
+		})
+		p.Live = true
+		outcome := &schemas.Outcome{Quantile: .5, LivePrice: 45, Target: .7}
+		err := p.Review(today.Add(-3*day)).Minutes(outcome, func(m *replay.Minute) {
+			if m.Start.After(turn) {
+				after = append(after, m.MinReplicas)
+			} else {
+				before = append(before, m.MinReplicas)
+			}
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return before, after
+	}
+	before, after := floors(.5)
+	otherBefore, otherAfter := floors(1.5)
+	if !slices.Equal(before, otherBefore) {
+		t.Error("floors depend on the load that came after them")
+	}
+	if slices.Max(before) < 18 || slices.Equal(after, otherAfter) {
+		t.Errorf("the floors reach %d and do not follow the load, so the comparison shows nothing", slices.Max(before))
 	}
 }

@@ -1,0 +1,34 @@
+package minute
+
+// lanes is the number of columns that are multiplied together. Each width of the network is a multiple of it.
+const lanes = 8
+
+// multiply adds the product of a row vector and a matrix to out, whose length is a multiple of [lanes]:
+//
+//	out[j] += x[i*xStride] * m[i*mStride+j]   for each i below n
+//
+// Forecasts and training spend nearly all their time here. The version for AVX adds in the same order
+// as the portable one, so both give the same bits.
+func multiply(out, x []float32, xStride int, m []float32, mStride, n int) {
+	if n == 0 {
+		return
+	}
+	_, _ = x[(n-1)*xStride], m[(n-1)*mStride+len(out)-1] // assembly checks no bounds
+	multiplyFastest(out, x, xStride, m, mStride, n)
+}
+
+// The race detector would make it many times slower.
+//
+//go:norace
+func multiplyPortable(out, x []float32, xStride int, m []float32, mStride, n int) {
+	for j := 0; j+lanes <= len(out); j += lanes {
+		sums := (*[lanes]float32)(out[j:])
+		a, b, c, d, e, f, g, h := sums[0], sums[1], sums[2], sums[3], sums[4], sums[5], sums[6], sums[7]
+		for i := range n {
+			v, row := x[i*xStride], (*[lanes]float32)(m[i*mStride+j:])
+			a, b, c, d = a+v*row[0], b+v*row[1], c+v*row[2], d+v*row[3]
+			e, f, g, h = e+v*row[4], f+v*row[5], g+v*row[6], h+v*row[7]
+		}
+		*sums = [lanes]float32{a, b, c, d, e, f, g, h}
+	}
+}
