@@ -56,7 +56,7 @@ func (h *History) rise(minute int) float32 {
 		}
 		h.rises[minute] = h.reading(minute) - before.median()
 		if h.rises[minute] == 0 {
-			h.rises[minute] = 1e-18
+			h.rises[minute] = 1e-18 // as good as 0, but marked as computed
 		}
 	}
 	return h.rises[minute]

@@ -92,7 +92,7 @@ func TestStates(t *testing.T) {
 		{"no components", setup{empty: true}, nil, "#/", []string{"No components yet", "It starts in Shadow"}},
 		{"no decisions", setup{empty: true}, nil, "#/decisions", []string{"No decisions"}},
 		{"no runs", setup{empty: true}, nil, "#/runs", []string{"No runs yet"}},
-		{"nothing to compare", setup{empty: true}, nil, "#/accuracy", []string{"Nothing to compare yet", "No model yet"}},
+		{"nothing to compare", setup{empty: true}, nil, "#/accuracy", []string{"Nothing to compare yet", "No training yet"}},
 		{"no such component", setup{}, nil, "#/components/shop/checkout/nobody", []string{"There is no component shop/checkout/nobody"}},
 		{"no such run", setup{}, nil, "#/runs/nothing", []string{"There is no run nothing", "Go to the runs"}},
 		{"a component without requests", setup{}, nil, "#/components/shop/mail/sender", []string{"No requests", "Set requests to get a floor."}},
