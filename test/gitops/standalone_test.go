@@ -137,6 +137,10 @@ func serveMetrics(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, `{"kind": "PodMetricsList", "apiVersion": "metrics.k8s.io/v1beta1", "items": [%s]}`, strings.Join(items, ","))
 }
 
+// window is the time from the start of a cycle in which CPU and requests are counted. It is the same for each
+// fleet, because the program also works every minute.
+const window = time.Minute
+
 // The program trains and reviews as in a night, and then runs a cycle. A tenth of the fleet shows how its needs grow.
 func TestStandaloneWithAThousandWorkloads(t *testing.T) {
 	if *kwok == "" {
@@ -157,7 +161,7 @@ func TestStandaloneWithAThousandWorkloads(t *testing.T) {
 		first := s.cycle(t)
 		check(t, is(f.floors(), size))
 		s.rest(t)
-		if left := time.Until(time.Now().Truncate(schemas.DefaultStep).Add(schemas.DefaultStep)); left < 2*time.Minute { // a scheduled cycle would count, too
+		if left := time.Until(time.Now().Truncate(schemas.DefaultStep).Add(schemas.DefaultStep)); left < window+10*time.Second { // a scheduled cycle would count, too
 			time.Sleep(left + 5*time.Second)
 			s.rest(t)
 		}
@@ -168,12 +172,11 @@ func TestStandaloneWithAThousandWorkloads(t *testing.T) {
 		night, _ := s.usage()
 		before, begun := stored(), time.Now()
 		took := s.cycle(t)
+		time.Sleep(time.Until(begun.Add(window)))
 		seconds, memory := s.usage()
-		figures[i] = map[string]float64{
-			"s of CPU for the night": night, "s of CPU for a cycle": seconds - night, "MiB of memory": memory,
-			"requests in a cycle": float64(len(f.requests(begun))), "MiB stored": before, "MiB stored by a cycle": stored() - before,
-		}
-		t.Logf("FIGURE %d workloads: a cycle takes %.0f s, and the first one beside training and review %.0f s", size, took.Seconds(), first.Seconds())
+		figures[i] = map[string]float64{"s of CPU": seconds - night, "MiB of memory": memory, "requests": float64(len(f.requests(begun)))}
+		t.Logf("FIGURE %d workloads: a cycle takes %.0f s, and the first one beside training and review %.0f s; %.0f s of CPU until the review has ended; %.0f MiB are stored",
+			size, took.Seconds(), first.Seconds(), night, before)
 		if took > time.Minute || memory >= 1024 {
 			t.Errorf("the program has had %.0f MiB; want a cycle within a minute, and less than 1 GiB", memory)
 		}
