@@ -139,11 +139,11 @@ test-pause: ## pause a thousand workloads on a real API server (at most 30 minut
 	$(GO) build -o bin/ ./cmd/selfscale
 	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run Pause . -args -selfscale '$(abspath bin/selfscale)'
 
-test-writes: ## write a thousand floors with a working and a silent webhook, and audit a read-only trial (about 4 minutes)
+test-writes: ## write a thousand floors with a working and a silent webhook, and audit a read-only trial (about 3 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale ./cmd/inference
 	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'AThousandFloors|ReadOnlyTrial' . -args -selfscale '$(abspath bin/selfscale)'
 
-test-standalone: ## measure standalone with WORKLOADS=1000 on kwok, and with a tenth of them (about 15 minutes)
+test-standalone: ## measure standalone with WORKLOADS=1000 on kwok, and with a tenth of them (at most 60 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale
 	tools="$$($(GO) run ./test/cluster path)" && kwok="$$($(GO) run ./test/cluster kwok)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 2h -tags gitops -v -run StandaloneWith . -args -selfscale '$(abspath bin/selfscale)' -kwok "$$kwok" -workloads '$(or $(WORKLOADS),1000)'
 

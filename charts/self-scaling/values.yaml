@@ -481,6 +481,7 @@ tracing:
   endpoint: ""
 
 # The pod of the mode standalone. Its memory is enough for a hundred workloads, including their training.
+# For a thousand, request 1 CPU and 512Mi, and set a limit of 1Gi and a volume of 8Gi.
 standalone:
   # -- The image of the standalone pod. repository is its name within image.registry. tag overrides
   # image.tag, and digest overrides both tags.
