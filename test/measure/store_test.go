@@ -135,7 +135,7 @@ func newHundred(t *testing.T) (hundred, jobs.Func) {
 	profile, err := autoscaler.Profile("default")
 	check(t, err)
 	cluster := hundred{autoscaler.OnePolicy(schemas.DefaultPolicy())}
-	cluster.Mode, cluster.MaxReplicas, cluster.CPUUtilizationFrom = schemas.Auto, 100, "HorizontalPodAutoscaler/part" // so that they get live floors
+	cluster.Mode, cluster.MaxReplicas = schemas.Auto, 100
 	return cluster, inference.New(inference.Config{Framework: autoscaler.Only(profile, cluster), Catalog: func(context.Context) (inference.Catalog, error) { return cluster, nil }})
 }
 

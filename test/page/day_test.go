@@ -101,7 +101,7 @@ func TestTheHeaderIsOneLine(t *testing.T) {
 	w.gate.changes("/v1/status", func(s map[string]any) { s["freshness"].(map[string]any)["shippedModel"] = true })
 	p := newTab(t, desk)
 	p.open(w.url)
-	p.sees("Pretrained model")
+	p.sees("Pretrained")
 	p.sees("Pause all")
 	var height int
 	if p.eval(`document.querySelector('.top .status').offsetHeight`, &height); height > 40 {

@@ -123,7 +123,7 @@ function Freshness({status}) {
   const a = ages.find(x => x.old) ?? ages[0];
   const age = x => `${x.name} ${x.at === null ? 'never' : format.ago(x.at, now)}`;
   return html`<span class="fresh"><${Badge} look=${a.at === null ? 'quiet' : a.old ? 'warn' : 'good'} title=${ages.map(age).join(', ')}>${age(a)}<//>
-    ${status.freshness.shippedModel && html`<${Badge} title="All floors come from the pretrained networks that ship with self-scaling. None uses weights that were trained on your usage.">Pretrained model<//>`}</span>`;
+    ${status.freshness.shippedModel && html`<${Badge} title="All floors come from the pretrained networks that ship with self-scaling. None uses weights that were trained on your usage.">Pretrained<//>`}</span>`;
 }
 
 function Settings({status}) {

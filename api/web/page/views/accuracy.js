@@ -81,14 +81,14 @@ function inUse(learned) {
   const {components, trained, gain} = learned;
   if (trained === 0) return 'All workloads use the pretrained model. No training has improved on it yet. Training needs about a day of usage by the minute.';
   const others = trained < components ? ' The others use the pretrained model.' : '';
-  return `${trained.toLocaleString('en')} of ${format.count(components, 'workload')} ${trained === 1 ? 'uses a model that was trained on its' : 'use a model that was trained on their'} own usage.${others} `
+  return `${trained.toLocaleString('en')} of ${format.count(components, 'workload')} ${trained === 1 ? 'has a model that was trained on its' : 'have a model that was trained on their'} own usage. Real-time floors use it from the first decision after the training on.${others} `
     + `On hours that no training has seen, the median trained model has a ${format.percent(gain)} lower forecast error than the pretrained one.`;
 }
 
 function Models({data}) {
   if (data.items.length === 0) return html`<div class="card"><${Empty} title="No training yet">Until the first training, all workloads use the pretrained models that ship with self-scaling.<//></div>`;
   const trained = data.items.filter(m => m.trained).length;
-  return html`<section class="card" aria-labelledby="models">
+  return html`<section class="card models" aria-labelledby="models">
     <h2 id="models">Models in use</h2>
     ${(data.rolledBackFrom || data.hold) && html`<p class="note warn">${rolledBack(data)}</p>`}
     <h3>Real-time floors</h3>
