@@ -17,7 +17,7 @@ var others = map[string]string{
 	"mode": "standalone", "engine": "jobs", "fullnameOverride": "other", "commonLabels": "{team: a}",
 	"image.pullPolicy": "Always", "backfill": "24h", "prometheus.loadMetrics": "[jobs_total]", "store.url": "s3://other", "prometheus.url": "http://other:9090",
 	"global.imagePullSecrets": "[other]", "discovery.labels": "[recommended]", "discovery.scalables": "[{group: a.example, resource: b}]",
-	"watchNamespaces": "[other]", "calendars": "[{configMap: other}]", "timeZones": "[{zone: Europe/Madrid}]",
+	"defaults": "[{mode: Auto}]", "watchNamespaces": "[other]", "calendars": "[{configMap: other}]", "timeZones": "[{zone: Europe/Madrid}]",
 	"podAnnotations": "{other: a}", "retention.forecasts": "77h", "retention.decisions": "777h", "retention.balances": "777h",
 	"schedules.collect": "{suspend: true}", "schedules.infer": "{suspend: true}",
 	"schedules.timezone": "Europe/Madrid", "networkPolicy.ingressFrom": "[{podSelector: {}}]",

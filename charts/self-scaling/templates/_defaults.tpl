@@ -13,20 +13,20 @@
 {{- define "self-scaling.defaultsProblems" -}}
 {{- $watched := (index . 0).Values.watchNamespaces }}
 {{- $e := index . 1 }}
-{{- range $e.namespaces }}
+{{- range dig "namespaces" list $e }}
 {{- if and $watched (not (has . $watched)) }}
 the namespace {{ . }} is not watched; add it to watchNamespaces, or remove it here
 {{- end }}
 {{- end }}
 {{- range dig "selector" "matchExpressions" list $e }}
-{{- if eq (has .operator (list "In" "NotIn")) (empty .values) }}
+{{- if eq (has .operator (list "In" "NotIn")) (empty (get . "values")) }}
 the selector's expression for {{ .key }} must have values with In and NotIn, and none with Exists and DoesNotExist
 {{- end }}
 {{- end }}
-{{- if and $e.maxReplicas (gt (int $e.minReplicas) (int $e.maxReplicas)) }}
+{{- if and (hasKey $e "maxReplicas") (gt (int (dig "minReplicas" 0 $e)) (int $e.maxReplicas)) }}
 minReplicas must not be above maxReplicas, which is {{ $e.maxReplicas }}, but is {{ $e.minReplicas }}
 {{- end }}
-{{- if and $e.promoteAfter (hasKey $e "mode") (ne (toString $e.mode) "Shadow") }}
+{{- if and (hasKey $e "promoteAfter") (hasKey $e "mode") (ne (toString $e.mode) "Shadow") }}
 promoteAfter begins in mode Shadow, but the entry has another mode; remove one of them
 {{- end }}
 {{- range $name, $duration := pick $e "leadTime" "hold" "maxWait" }}
@@ -44,18 +44,18 @@ promoteAfter begins in mode Shadow, but the entry has another mode; remove one o
 {{- $names = append $names .name }}
 {{- end }}
 {{- end }}
-{{- range $e.announced }}
+{{- range dig "announced" list $e }}
 {{- if eq (hasKey . "minReplicas") (hasKey . "times") }}
 the announced floor {{ quote .name }} must have either minReplicas or times
 {{- end }}
-{{- if and .date .days }}
+{{- if and (hasKey . "date") (hasKey . "days") }}
 the announced floor {{ quote .name }} must not have both date and days
 {{- end }}
-{{- if and .date (toDate "2006-01-02" .date).IsZero }}
+{{- if and (hasKey . "date") (toDate "2006-01-02" .date).IsZero }}
 the announced floor {{ quote .name }} must have a date that exists, but has {{ .date }}
 {{- end }}
 {{- end }}
-{{- range $e.ignored }}
+{{- range dig "ignored" list $e }}
 {{- $from := toDate "2006-01-02T15:04:05Z07:00" .from }}
 {{- if or $from.IsZero (not ($from.Before (toDate "2006-01-02T15:04:05Z07:00" .to))) }}
 the ignored period {{ quote .name }} must have from before to, both as in 2026-03-17T10:00:00Z
