@@ -2,7 +2,8 @@
 #
 #   docker compose up --build
 #
-# and open http://127.0.0.1:8080/. Without a cluster, on a simulated one:
+# and open http://127.0.0.1:8080/. The cluster needs the CRDs first: docs/install.md has the command,
+# under "Outside the cluster". Without a cluster, on a simulated one:
 #
 #   docker compose --profile demo up --build demo
 #
@@ -50,7 +51,7 @@ services:
     command:
       - |
         mkdir -p /data/self-scaling
-        exec versitygw --quiet --port :9000 --health /health posix /data
+        exec versitygw --quiet --port :9000 --health /health --iam-dir /tmp posix /data
     environment:
       ROOT_ACCESS_KEY_ID: self-scaling
       ROOT_SECRET_ACCESS_KEY: "${SELFSCALE_STORE_PASSWORD:-self-scaling}"
