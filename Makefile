@@ -31,7 +31,7 @@ E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-nginx
+.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-nginx test-versity
 
 ##@ Everyday
 
@@ -157,6 +157,12 @@ test-defaults: ## add and remove an entry of defaults for 500 HPAs, with the bui
 	$(GO) build -o bin/defaults/ ./cmd/selfscale ./test/internal/steady
 	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run DefaultsFor500 . \
 		-args -selfscale $(CURDIR)/bin/defaults/selfscale -steady $(CURDIR)/bin/defaults/steady
+
+test-versity: ## run the store's suite against Versity S3 Gateway, and compose.yaml and serve --data as plain processes (at most 30 minutes)
+	$(GO) test -count=1 -timeout 30m -tags minio -v ./test/minio -args -server versitygw
+	$(GO) build -o bin/outside/ ./cmd/selfscale ./test/internal/steady
+	tools="$$($(GO) run ./test/cluster path)" && versity="$$($(GO) run ./test/cluster path versitygw)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'OutsideTheCluster|S3Example' . \
+		-args -selfscale '$(abspath bin/outside/selfscale)' -steady '$(abspath bin/outside/steady)' -versitygw "$$versity/versitygw"
 
 test-ceiling: ## run the closed loop with 200 mixtures under one ceiling of cores (about 4 minutes)
 	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopUnderOneCeiling$$' ./cmd/selfscale/internal/serve -args -mixtures 200

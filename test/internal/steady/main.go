@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/jobs"
@@ -16,6 +18,7 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/artifact/filebucket"
+	"github.com/self-scaling/self-scaling/store/artifact/s3bucket"
 )
 
 type source []schemas.ComponentID
@@ -31,8 +34,19 @@ func (s source) Samples(_ context.Context, from, to time.Time, step time.Duratio
 	return nil
 }
 
+func openBucket(location string) (artifact.Bucket, error) {
+	if !strings.HasPrefix(location, "s3://") {
+		return filebucket.New(location)
+	}
+	u, err := url.Parse(location)
+	if err != nil {
+		return nil, err
+	}
+	return s3bucket.Open(context.Background(), u)
+}
+
 func main() {
-	folder := flag.String("data", "", "`folder` of the store")
+	location := flag.String("data", "", "`folder` or S3 URL of the store")
 	namespace := flag.String("namespace", "default", "`namespace` of the services")
 	services := flag.Int("services", 1, "`number` of services")
 	flag.Parse()
@@ -42,7 +56,7 @@ func main() {
 		ids = append(ids, schemas.ComponentID{Namespace: *namespace, Service: name, Component: name})
 	}
 	slices.SortFunc(ids, schemas.ComponentID.Compare)
-	bucket, err := filebucket.New(*folder)
+	bucket, err := openBucket(*location)
 	if err != nil {
 		log.Fatal(err)
 	}
