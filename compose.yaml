@@ -34,6 +34,7 @@ services:
       - --kubeconfig=/etc/kubeconfig
       - --listen=0.0.0.0:8080
       - --auth=none
+      - --allowed-hosts=localhost,127.0.0.1 # or a web site could point its own name at this port
     user: "${SELFSCALE_USER:-65532:65532}" # must be able to read the kubeconfig
     environment:
       AWS_ACCESS_KEY_ID: self-scaling
@@ -66,7 +67,7 @@ services:
   demo:
     <<: *selfscale
     profiles: [demo]
-    command: [serve, --demo, "--listen=0.0.0.0:8080"]
+    command: [serve, --demo, "--listen=0.0.0.0:8080", "--allowed-hosts=localhost,127.0.0.1"]
     ports: ["127.0.0.1:8080:8080"]
 
 volumes:

@@ -77,7 +77,12 @@ func TestCompose(t *testing.T) {
 	for _, name := range []string{"selfscale", "demo"} {
 		args := c.Services[name].Command
 		var out bytes.Buffer
-		do := cli.Commands{Serve: func(context.Context, cli.ServeOptions, cli.Console) error { return nil }}
+		do := cli.Commands{Serve: func(_ context.Context, o cli.ServeOptions, _ cli.Console) error {
+			if o.Auth == cli.AuthNone && len(o.AllowedHosts) == 0 {
+				t.Errorf("service %s has no access control, and answers to every host name", name)
+			}
+			return nil
+		}}
 		if code := cli.Main(do, "", args, &out, &out); code != workflows.ExitOK {
 			t.Errorf("service %s: selfscale %s ends with %d: %s", name, strings.Join(args, " "), code, &out)
 		}

@@ -22,6 +22,8 @@ type ServeOptions struct {
 	Retention string
 	// The addresses to listen at. MetricsListen and KEDAListen may be "".
 	Listen, MetricsListen, KEDAListen string
+	// AllowedHosts are the host names that the API answers to. If it is empty, they follow from Listen.
+	AllowedHosts []string
 	// Demo simulates the cluster. Speed is the speed of its clock.
 	Demo  bool
 	Speed float64
@@ -110,6 +112,7 @@ OpenTelemetry.`,
 	flags.StringVar(&o.Data, "data", "", "folder for all data, or URL of a store; --demo takes a folder only, and keeps no data without one")
 	flags.StringVar(&o.Retention, "retention", "", "how long data is kept: `YAML` with the keys of the chart's retention, such as '{decisions: 2160h}'")
 	flags.StringVar(&o.Listen, "listen", "127.0.0.1:8080", "`address` of the API and the page")
+	flags.StringSliceVar(&o.AllowedHosts, "allowed-hosts", nil, "host `names` that the API and the page answer to, which keeps other web sites out of a server without access control (default: localhost for such a server on a loopback address, otherwise all)")
 	flags.StringVar(&o.MetricsListen, "metrics-listen", "", "`address` of the Prometheus metrics (default: none)")
 	flags.StringVar(&o.KEDAListen, "keda-listen", "", "`address` for external triggers of KEDA, which need no token (default: none)")
 	flags.StringVar(&o.Auth, "auth", "", "access control: none, or kubernetes, which asks for a token and permissions of the cluster (default: none on a loopback address, kubernetes on others)")

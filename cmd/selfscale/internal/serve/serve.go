@@ -217,6 +217,9 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 // hosts returns the host names that a server without access control accepts. A
 // foreign web page in this machine's browser can therefore not reach it.
 func (s *server) hosts() []string {
+	if len(s.options.AllowedHosts) > 0 {
+		return s.options.AllowedHosts
+	}
 	host, _, err := net.SplitHostPort(s.options.Listen)
 	if s.world.access != nil || err != nil || host == "" {
 		return nil
