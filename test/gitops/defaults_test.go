@@ -6,6 +6,8 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -82,6 +84,7 @@ func TestDefaultsFor500(t *testing.T) {
 		return eventually(func() error { return do("", *selfscale, "infer", "--wait", "--server=http://"+address) })
 	}
 
+	t.Cleanup(func() { showLogs(t, "selfscale") })
 	stop := serve("")
 	defer stop()
 	check(t, eventually(func() error {
@@ -104,4 +107,15 @@ func TestDefaultsFor500(t *testing.T) {
 	defer stop()
 	check(t, eventually(func() error { return only(nil) }))
 	t.Logf("FIGURE all %d HPAs equalled their manifests %.0f s after the entry was removed", n, time.Since(began).Seconds())
+}
+
+// showLogs prints the beginning of each log of a program if the test has failed.
+func showLogs(t *testing.T, program string) {
+	if !t.Failed() {
+		return
+	}
+	for _, name := range must(filepath.Glob(filepath.Join(folder, program+"-*.log"))) {
+		text := must(os.ReadFile(name))
+		t.Logf("%s:\n%s", name, text[:min(len(text), 5000)])
+	}
 }
