@@ -100,6 +100,8 @@ type Config struct {
 	TrainValues TrainValuesStore
 	Submitter   workflows.Submitter
 	Pipelines   []workflows.Pipeline
+	// ScalingEvents is nil where there are none, as in a demonstration.
+	ScalingEvents ScalingEvents
 	// Records, if not nil, is asked for runs that the submitter has forgotten.
 	Records Records
 	// Sweep, if not nil, deletes what the retention no longer keeps and returns how

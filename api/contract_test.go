@@ -14,6 +14,7 @@ import (
 	"github.com/getkin/kin-openapi/routers"
 	"github.com/getkin/kin-openapi/routers/gorillamux"
 
+	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/apitest"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -36,7 +37,7 @@ type call struct {
 var specs = sync.OnceValues(func() (map[string]routers.Router, error) {
 	out := map[string]routers.Router{}
 	t := &testing.T{}
-	w := apitest.New(quiet{t}, nil)
+	w := apitest.New(quiet{t}, nil, func(c *api.Config) { c.ScalingEvents = events{} })
 	defer w.HTTP.Close()
 	for version, path := range map[string]string{"3.1": "/openapi.json", "3.0": "/v1/api-export"} {
 		response, err := http.Get(w.HTTP.URL + path)

@@ -93,6 +93,7 @@ func (s *Server) addV1(api huma.API) {
 		})
 	s.addPolicies(api)
 	s.addPause(api)
+	s.addScalingEvents(api)
 
 	huma.Register(api, answering[wire.DecisionList](api, filtered("/v1/decisions", "list-decisions", "The decisions, the newest first", "decisions")), s.listDecisions)
 	huma.Register(api, answering[wire.ModelList](api, read("/v1/models", "list-models", "The models of one training", "models", http.StatusNotFound)), s.listModels)
@@ -215,7 +216,7 @@ func (s *Server) getStatus(ctx context.Context, _ *struct{}) (*statusOutput, err
 		Component: s.config.Name, Version: s.config.Version, Now: s.config.Clock.Now().UTC(), Speed: speed, Simulated: simulated,
 		Freshness:  wire.Freshness{Samples: timeOrNil(state.Samples), Forecast: timeOrNil(state.Forecast), Model: timeOrNil(state.Models), ShippedModel: state.Shipped},
 		Store:      wire.Store{OK: state.Since.IsZero() && !state.Seen.IsZero(), Since: timeOrNil(state.Since), Message: state.Message},
-		Components: s.known(ctx).modes, Paused: s.paused(),
+		Components: s.known(ctx).modes, Paused: s.paused(), ScalingEvents: s.config.ScalingEvents != nil,
 	}
 	if out.Components == nil {
 		out.Components = map[string]int{}

@@ -68,6 +68,8 @@ type Component struct {
 	// Live is the live floor in the autoscaler. It is nil if the component may have none. In the
 	// [State] of mode Shadow, it is the one that mode Auto would write.
 	Live *schemas.LiveFloor
+	// Event is the ScalingEvent whose floor the autoscaler has, as in "shop/sale". It is otherwise empty.
+	Event string
 	// Held says that the autoscaler has the record of a floor, which may be the user's own number for
 	// now. Least and Most are the user's own bounds.
 	Held        bool
@@ -146,7 +148,7 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 				floor = floors.Higher(floor, c.Live.Replicas, decision.MaxReplicas)
 				s.Message = fmt.Sprintf("the live floor is %d: %s; %s", floor, c.Live.Message, s.Message)
 			}
-			if has := c.MinReplicas; c.Mode == schemas.Auto && has != nil && *has != floor {
+			if has := c.MinReplicas; c.Mode == schemas.Auto && has != nil && *has != floor && c.Event == "" {
 				cause := ""
 				if decision.Policy.ScaleUp != nil && *has < floor {
 					cause = ", because its behavior.scaleUp limits how fast a floor may rise"
@@ -178,6 +180,9 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 		s.Message = "no run has decided since " + decision.Time.UTC().Format(time.RFC3339) + ", and that decision has expired"
 	default:
 		s.Shortage, s.Budget = decision.Shortage, decision.BudgetWarning()
+	}
+	if c.Event != "" && c.Floor != nil && c.scaled() {
+		s.Asked, s.Message = c.Floor, fmt.Sprintf("the floor of %d is that of the ScalingEvent %s; %s", *c.Floor, c.Event, s.Message)
 	}
 	return s
 }

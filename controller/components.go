@@ -146,6 +146,7 @@ func (c *Controller) tell(before, after map[schemas.ComponentID]State) {
 			say(false, "ConflictResolved", "nobody else owns its number of replicas any more")
 		}
 		switch {
+		case s.Event != "" && s.Event == old.Event: // a ramp has many steps
 		case s.Live != nil && old.Live != nil && (s.Floor == nil || old.Floor == nil): // live floors come and go too often for events
 		case s.Floor != nil && (old.Floor == nil || *old.Floor != *s.Floor && !s.Expires.Equal(old.Expires)): // otherwise, it is the same decision
 			say(false, "FloorApplied", "at least %d replicas, until %s at the latest", *s.Floor, s.Expires.UTC().Format(time.RFC3339))

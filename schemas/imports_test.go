@@ -40,9 +40,10 @@ var floors = [][]string{
 // ending in /... stands for the package and all below it. Packages within one internal
 // tree are one thing and may import each other.
 var ours = map[string][]string{
-	"schemas":          {},
-	"schemas/columnar": {"schemas"},
-	"schemas/v1alpha1": {"schemas"}, // the CRD
+	"schemas":                   {},
+	"schemas/columnar":          {"schemas"},
+	"schemas/v1alpha1/generate": {"schemas", "schemas/v1alpha1"},
+	"schemas/v1alpha1":          {"schemas"}, // the CRD
 
 	// The library knows no store, no cluster and no job. Only what trains links Gorgonia.
 	"forecast": {"schemas", "forecast/..."},
@@ -75,7 +76,8 @@ var ours = map[string][]string{
 	"autoscaler/tuning":            {"schemas", "internal/startup", "internal/learned", "internal/minute", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
 	"internal/startup":   {"schemas"},
-	"internal/floor":     {"schemas", "autoscaler/replicas"}, // no Kubernetes, so that the simulator runs it too
+	"internal/event":     {"schemas", "autoscaler/replicas", "internal/event"}, // no Kubernetes and no store
+	"internal/floor":     {"schemas", "autoscaler/replicas"},                   // no Kubernetes, so that the simulator runs it too
 	"internal/defaults":  {"schemas"},
 	"internal/promotion": {"schemas", "autoscaler/tuning", "store/artifact", "store/daily"},
 
@@ -111,7 +113,7 @@ var ours = map[string][]string{
 
 	"api/listen":         {"schemas"},
 	"api/externalscaler": {"schemas", "api/listen"}, // floors for KEDA
-	"api":                {"schemas", "workflows", "api/wire", "api/view", "api/access"},
+	"api":                {"schemas", "internal/event", "workflows", "api/wire", "api/view", "api/access"},
 	"api/apitest":        {"schemas", "schemas/columnar", "workflows/...", "store/...", "api/..."}, // a server with everything, for tests
 	"api/access":         {"schemas", "api/access"},
 	"api/delegate":       {"schemas", "workflows", "api/wire", "api/access"}, // what the API leaves to the controller

@@ -25,6 +25,8 @@ const (
 	ForecastsHead Pipeline = "forecasts" // forecasts and decisions of one inference run, and what came of them
 	DailyHead     Pipeline = "daily"     // what one day came to for each component
 	TodayHead     Pipeline = "today"     // what the running day has come to so far
+	// OccurrencesHead lists the sample files of the times that calendars mark.
+	OccurrencesHead Pipeline = "occurrences"
 )
 
 // HeadPrefix is where the heads of a pipeline lie.

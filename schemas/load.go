@@ -36,11 +36,17 @@ type Shortage struct {
 	Allowed  int32 `json:"allowed"`
 	// From is the first time at which more are needed than allowed.
 	From time.Time `json:"from"`
+	// Announced is the name of the announced floor that needs them. It is empty if the forecast does.
+	Announced string `json:"announced,omitempty"`
 }
 
 // String returns the warning.
 func (s *Shortage) String() string {
-	return fmt.Sprintf("maxReplicas %d is too low from %s: the forecast needs up to %d pods", s.Allowed, s.From.UTC().Format("2006-01-02 15:04Z"), s.Replicas)
+	who := "the forecast"
+	if s.Announced != "" {
+		who = fmt.Sprintf("the announced floor %q", s.Announced)
+	}
+	return fmt.Sprintf("maxReplicas %d is too low from %s: %s needs up to %d pods", s.Allowed, s.From.UTC().Format("2006-01-02 15:04Z"), who, s.Replicas)
 }
 
 // LoadName returns the name of the metric that holds the results of the query [Policy.Load], or ""

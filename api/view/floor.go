@@ -34,6 +34,8 @@ func (n *Newest) Present(c *wire.Component, now time.Time) int32 {
 func (n *Newest) Why(c *wire.Component, d *wire.Decision, now time.Time) string {
 	floor, asked := n.Present(c, now), n.Asked(c, now)
 	switch {
+	case c.ScalingEvent != "" && c.Policy.Mode == schemas.Auto:
+		return "The ScalingEvent " + c.ScalingEvent + " asks for it."
 	case !now.Before(n.Expires):
 		return "No run has renewed the floor, which expired at " + clockOf(n.Expires) + "."
 	case !n.Reason.HasFloor():

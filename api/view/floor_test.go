@@ -47,3 +47,12 @@ func TestAFloorOnItsWayUpSaysWhy(t *testing.T) {
 		t.Errorf("the reason is %q, want the scale-up policy", why)
 	}
 }
+
+func TestTheFloorOfAnEventSaysSo(t *testing.T) {
+	now, has := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), int32(12)
+	n := view.Newest{Floor: 2, Own: 2, Reason: schemas.InsufficientData, Expires: now.Add(time.Hour)}
+	c := &wire.Component{Policy: wire.Policy{Mode: schemas.Auto}, AutoscalerMin: &has, ScalingEvent: "shop/sale"}
+	if floor, why := n.Present(c, now), n.Why(c, &wire.Decision{}, now); floor != 12 || why != "The ScalingEvent shop/sale asks for it." {
+		t.Errorf("the floor is %d: %s", floor, why)
+	}
+}

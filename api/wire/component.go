@@ -39,6 +39,7 @@ type Component struct {
 	Floor           *int32             `json:"floor,omitempty" doc:"The present floor. In mode Auto, it is the number that the autoscaler has. In mode Shadow, it is the one that it would have: that of the newest decision, or the live floor if that is higher"`
 	FloorWhy        string             `json:"floorWhy,omitempty" doc:"One sentence on why the floor is what it is; absent in a list"`
 	LiveFloor       *LiveFloor         `json:"liveFloor,omitempty" doc:"The floor that the usage of the last minutes asks for; absent if the component may have none"`
+	ScalingEvent    string             `json:"scalingEvent,omitempty" doc:"The namespace and the name of the ScalingEvent whose floor the autoscaler has now"`
 	FloorLost       bool               `json:"floorLost,omitempty" doc:"Whether the floor of the newest decision was written, and is no longer in the autoscaler"`
 	CurrentReplicas *int32             `json:"currentReplicas,omitempty" doc:"The number of replicas in the spec of the workload or, without a cluster, the last known number"`
 	Requests        map[string]float64 `json:"requests,omitempty" doc:"The requests of one pod: cpu in cores, memory in bytes. A resource without a request is absent"`

@@ -88,9 +88,10 @@ type PodMemory struct {
 
 // Shortage is a demand that maxReplicas pods cannot serve.
 type Shortage struct {
-	Replicas int32     `json:"replicas" doc:"The highest number of pods that is needed"`
-	Allowed  int32     `json:"allowed" doc:"maxReplicas"`
-	From     time.Time `json:"from" doc:"The first time at which more are needed than allowed"`
+	Replicas  int32     `json:"replicas" doc:"The highest number of pods that is needed"`
+	Allowed   int32     `json:"allowed" doc:"maxReplicas"`
+	From      time.Time `json:"from" doc:"The first time at which more are needed than allowed"`
+	Announced string    `json:"announced,omitempty" doc:"The announced floor that needs them; absent if the forecast does"`
 }
 
 // Budget is the state of a component's budget.

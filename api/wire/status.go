@@ -18,6 +18,8 @@ type Status struct {
 	Components map[string]int `json:"components" nullable:"false" doc:"The number of components in each mode"`
 	Paused     *bool          `json:"paused,omitempty" doc:"Whether the whole installation is paused; absent if it cannot be"`
 
+	ScalingEvents bool `json:"scalingEvents,omitempty" doc:"Whether the server has the routes of ScalingEvents"`
+
 	Namespaces      []string `json:"namespaces,omitempty" doc:"The namespaces that the caller sees; absent if the caller sees all"`
 	WriteNamespaces []string `json:"writeNamespaces,omitempty" doc:"The namespaces whose policies the caller may change; absent if there are none, or if write is true"`
 }

@@ -131,9 +131,17 @@ func (p *Past) learn(k *framework.Candidate, c *schemas.Choice) {
 
 // scheduled returns a function for the floor that people have asked for at a time. The budget does not pay for it.
 func scheduled(k *framework.Candidate) func(time.Time) int32 {
-	if k.Previous == nil {
-		return func(time.Time) int32 { return k.Policy.MinReplicas }
+	previous, announced := &schemas.Decision{}, int32(0)
+	if k.Previous != nil {
+		previous, announced = k.Previous, replicas.Scheduled(k.Previous)
 	}
-	announced := replicas.Scheduled(k.Previous)
-	return func(at time.Time) int32 { return max(k.Policy.MinReplicas, min(announced, k.Previous.FloorAt(at))) }
+	return func(at time.Time) int32 {
+		n := max(k.Policy.MinReplicas, min(announced, previous.FloorAt(at)))
+		for _, e := range k.Policy.Events { // whose pods take some minutes to go
+			if at.Add(time.Minute).After(e.Raised) && at.Before(e.Released.Add(wake*time.Minute)) {
+				n = max(n, e.Replicas)
+			}
+		}
+		return n
+	}
 }

@@ -44,3 +44,27 @@ func TestWhatIsUnknownDoesNotMakeAFloorFree(t *testing.T) {
 		}
 	}
 }
+
+// An event holds 25 pods and the forecast 5 more, where the usage needs 10. No run has seen the event before.
+func TestThePodsOfAnEventAreOutsideTheBudget(t *testing.T) {
+	const minutes, earned = 75, 15 * 4.5
+	end := time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC)
+	decided := end.Add(-schemas.DefaultStep)
+	for released, want := range map[time.Time]float64{end: earned - 15*5, end.Add(-time.Hour): earned - 15*20} {
+		setup := &schemas.Setup{MinReplicas: 1, MaxReplicas: 50, Requests: schemas.Requests{schemas.CPU: 1}, Utilization: map[schemas.Resource]float64{schemas.CPU: .7}}
+		pods := slices.Repeat([]int32{30}, minutes)
+		p := balance.Past{
+			Start: end.Add(-minutes * time.Minute), CPU: slices.Repeat([]float64{6.9}, minutes), Memory: make([]float64, minutes),
+			Scaled: samples.Scaled{Pods: pods, Ready: pods, Floor: pods, Setups: slices.Repeat([]*schemas.Setup{setup}, minutes)},
+		}
+		policy := schemas.DefaultPolicy()
+		policy.Mode, policy.MaxReplicas = schemas.Auto, 50
+		before := schemas.BudgetAccount{Until: decided, Share: .5, Reserve: 2000, MaxReplicas: 80, Recent: 10, Usual: 10, Quietest: 10, QuietestAt: decided, Minutes: 24 * 60, Surplus: 20}
+		k := framework.Candidate{Policy: policy, Previous: &schemas.Decision{Time: decided, Policy: policy, Reason: schemas.FloorKept, MinReplicas: 30, Applied: true, Budget: &before}}
+		k.Policy.Events = []schemas.EventPeriod{{Replicas: 25, Raised: p.Start, Released: released}}
+		p.Charge(&k, nil)
+		if got := k.Budget.Reserve - before.Reserve; math.Abs(got-want) > 1 {
+			t.Errorf("with an event until %s, the reserve changes by %v, want %v", released, got, want)
+		}
+	}
+}

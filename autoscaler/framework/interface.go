@@ -147,6 +147,9 @@ type Candidate struct {
 	// Measured holds the measured series if a [ViewPlugin] has replaced those in
 	// Series. Otherwise it is nil.
 	Measured map[schemas.Resource]*schemas.Series
+	// Earlier holds the usage of each resource during earlier occurrences of the calendar events that lie
+	// ahead, as far as they began before Series. In the binding cycle, it may be nil.
+	Earlier map[schemas.Resource][]*schemas.Series
 	// Requests is what one pod requests. A resource without a known request is
 	// absent.
 	Requests schemas.Requests
@@ -171,6 +174,18 @@ type Candidate struct {
 	Live *schemas.Live
 	// Previous is the decision of the run before. It is nil in the first run.
 	Previous *schemas.Decision
+}
+
+// AddEarlier adds the usage of one occurrence to Earlier, as far as it is of what Series measures.
+func (c *Candidate) AddEarlier(usage map[schemas.Resource]*schemas.Series) {
+	for r, s := range usage {
+		if now := c.Series[r]; now != nil && now.Metric == s.Metric {
+			if c.Earlier == nil {
+				c.Earlier = map[schemas.Resource][]*schemas.Series{}
+			}
+			c.Earlier[r] = append(c.Earlier[r], s)
+		}
+	}
 }
 
 // Room returns the most pods that the cluster has room for. It is never below the pods that run and

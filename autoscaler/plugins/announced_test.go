@@ -78,3 +78,42 @@ func TestAnAnnouncedFloorHolds(t *testing.T) {
 		})
 	}
 }
+
+func TestAnAnnouncedFloorBeyondMaxReplicasWarnsADayAhead(t *testing.T) {
+	tenfold := schemas.Announced{Name: "match", Date: "2026-07-03", Start: "20:00", End: "22:00", Times: 10}
+	later := tenfold
+	later.Date = "2026-07-05"
+	for want, a := range map[string]schemas.Announced{
+		`maxReplicas 10 is too low from 2026-07-03 20:00Z: the announced floor "match" needs up to 30 pods`:          tenfold,
+		`maxReplicas 10 is too low from 2026-07-03 16:00Z: the announced floor "Friday evening" needs up to 20 pods`: friday,
+		"": later,
+	} {
+		c := at(12, 0, a)
+		c.Policy.MaxReplicas = 10
+		got := ""
+		if s := newFramework(t).Run(t.Context(), "run", []*framework.Candidate{c})[0].Decision.Shortage; s != nil {
+			got = s.String()
+		}
+		if got != want {
+			t.Errorf("the warning is %q, want %q", got, want)
+		}
+	}
+}
+
+func TestTheHoursOfAScalingEventAreIgnoredOnceItIsOver(t *testing.T) {
+	c := at(12, 0)
+	period := func(name string, from, to time.Duration) schemas.EventPeriod {
+		return schemas.EventPeriod{Event: name, From: c.Now.Add(from * time.Hour), To: c.Now.Add(to * time.Hour)}
+	}
+	c.Policy.Events = []schemas.EventPeriod{period("shop/sale", -24, -22), period("shop/running", -1, 1)}
+	for i := day; i < day+8; i++ {
+		c.Series[schemas.CPU].Mean[i] *= 2 // which is no incident
+	}
+	f := newFramework(t)
+	f.Ignore(c)
+	d := f.Run(t.Context(), "run", []*framework.Candidate{c})[0].Decision
+	const said = `the usage from 2026-07-02 12:00 to 14:00 UTC is ignored, because it was that of "ScalingEvent shop/sale"`
+	if d.MinReplicas != 3 || len(d.Ignored()) != 1 || !strings.HasSuffix(d.Message, said) {
+		t.Errorf("a day after the event, the floor is %d without %v: %s", d.MinReplicas, d.Ignored(), d.Message)
+	}
+}

@@ -101,6 +101,42 @@ func announced(d *schemas.Decision, a *schemas.Announced) int32 {
 	return n
 }
 
+// Usual returns what the forecasts ask for at the peak of [from, to), under the terms of a time that is
+// unlike the last week. Times beyond a forecast count as the same time of its last day. It reports false if
+// no forecast covers the period. It reads only the policy, the requests and the forecasts.
+func (in *Input) Usual(from, to time.Time) (schemas.Usual, bool) {
+	const day = 24 * time.Hour
+	d := schemas.Decision{Policy: in.Policy}
+	outrank(&d, true)
+	var usual schemas.Usual
+	for _, r := range []schemas.Resource{schemas.CPU, schemas.Custom} {
+		f, request := in.Forecasts[r], in.Requests[r]
+		if f == nil || !(request > 0) || !in.takesPart(r) || f.Validate() != nil {
+			continue
+		}
+		own, end := schemas.Usual{Resource: r}, f.Time(f.Steps())
+		for at := latest(from, f.Origin).Truncate(f.Step); at.Before(to) || own.Pods == 0 && at.Equal(f.Origin); at = at.Add(f.Step) {
+			bucket := at
+			if !at.Before(end) {
+				bucket = at.Add(-day * (1 + at.Sub(end)/day))
+			}
+			if bucket.Before(f.Origin) { // the forecast is shorter than a day
+				return schemas.Usual{}, false
+			}
+			demands, _ := demandsOf(&d, f, request, bucket, bucket.Add(f.Step))
+			for i := range demands {
+				own.Pods = max(own.Pods, pods(&demands[i]))
+			}
+			median, _, _ := f.Highest(medianLevel, bucket, bucket.Add(f.Step))
+			own.Usage = max(own.Usage, median)
+		}
+		if usual.Resource == "" || own.Pods > usual.Pods {
+			usual = own
+		}
+	}
+	return usual, usual.Resource != ""
+}
+
 // outrank keeps a replay of the last week from lowering the floor for a time that is unlike that
 // week: an event, or an announced multiple of the usual. The floor is then at least that of a
 // component without a choice.

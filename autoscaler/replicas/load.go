@@ -43,10 +43,38 @@ func (in *Input) shortage() *schemas.Shortage {
 			}
 		}
 	}
+	in.announcedShortage(&s)
 	if s.Replicas == 0 {
 		return nil
 	}
 	return &s
+}
+
+// announcedShortage adds the floors that are announced for the next day to a shortage.
+func (in *Input) announcedShortage(s *schemas.Shortage) {
+	end := in.Now.Add(24 * time.Hour)
+	for i := range in.Policy.Announced {
+		a := &in.Policy.Announced[i]
+		for o, ok := a.Next(in.Now); ok && o.Start.Before(end); o, ok = a.Next(o.End) {
+			from, n := latest(o.Start, in.Now).UTC(), a.MinReplicas
+			if usual, known := in.Usual(from, o.End); known && a.Times > 0 {
+				n = Ceil(usual.Pods*float64(a.Times), 1)
+			}
+			if n > s.Allowed && (s.Replicas == 0 || from.Before(s.From)) {
+				s.From = from
+			}
+			if n > max(s.Allowed, s.Replicas) {
+				s.Replicas, s.Announced = n, a.Name
+			}
+		}
+	}
+}
+
+func latest(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }
 
 // Idle returns half of the usage that a series has at least when its component is awake, or 0 if it

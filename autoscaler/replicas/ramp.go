@@ -11,8 +11,8 @@ import (
 // ClampScaleUp raises a floor early, because the user's scale-up policies allow only small steps.
 const ClampScaleUp = "ScaleUp"
 
-// longestRamp is the longest time by which a floor begins to rise early.
-const longestRamp = 3 * time.Hour
+// LongestRamp is the longest time by which a floor begins to rise early.
+const LongestRamp = 3 * time.Hour
 
 // StepUp returns the most replicas that one step allows from a number. Percent is rounded up as by the
 // autoscaler, and the first pod may always start.
@@ -47,7 +47,7 @@ func Ramp(l *schemas.ScaleUpLimit, most int32, until time.Time, need func(at tim
 	var floor int32
 	steps := 0
 	reachable := most // from which the highest floor is reached in these steps
-	for ahead := time.Duration(0); ahead < longestRamp; ahead += MoveEvery {
+	for ahead := time.Duration(0); ahead < LongestRamp; ahead += MoveEvery {
 		due := 1 + int(ahead/time.Second)/int(l.PeriodSeconds)
 		reachable, steps = stepsBefore(l, reachable, due-steps), due
 		if reachable <= floor {

@@ -50,6 +50,7 @@ func generate() (map[string][]byte, error) {
 	return map[string][]byte{
 		filepath.Join(dir, "pipelines.yaml"):       append([]byte("# Generated from the Go package workflows. make generate writes it again.\n"), pipelines...),
 		filepath.Join(dir, "scalingpolicies.yaml"): v1alpha1.CRD,
+		filepath.Join(dir, "scalingevents.yaml"):   v1alpha1.EventCRD,
 		filepath.Join(docs, "values.md"):           values,
 		filepath.Join(docs, "policy.md"):           policy,
 	}, err

@@ -312,11 +312,11 @@ retention:
   # -- Younger files are never deleted. It must be at least 1h.
   grace: 48h
 
-# The CustomResourceDefinition (CRD) of ScalingPolicy.
+# The CustomResourceDefinitions (CRDs) of ScalingPolicy and ScalingEvent.
 crds:
-  # -- Installs the CRD, unless the cluster has one that does not belong to this Helm release.
+  # -- Installs each CRD, unless the cluster has one that does not belong to this Helm release.
   enabled: true
-  # -- Keeps the CRD and all policies when the Helm release is uninstalled.
+  # -- Keeps the CRDs, and all policies and events, when the Helm release is uninstalled.
   keep: true
 
 # RBAC permissions of the programs and of users.

@@ -25,6 +25,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterservices"
 	"github.com/self-scaling/self-scaling/cmd/internal/engine"
 	"github.com/self-scaling/self-scaling/cmd/internal/login"
+	"github.com/self-scaling/self-scaling/cmd/internal/scalingevents"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/controller/installation"
@@ -91,6 +92,9 @@ func assemble(ctx context.Context, o *options, at net.Addr, registry *prometheus
 		Records: records{record.NewReader(store)}, Sweep: sweep(o.store, drivers, config), Rollback: rollBack(o.store, drivers), Workflow: link(o, config), Page: web.Handler(""),
 		Name: "self-scaling", Version: programVersion(), Limits: api.Limits{Reads: o.reads, Writes: o.writes}, Prices: o.page.Prices, Metrics: registry, Log: log,
 	}
+	c.ScalingEvents = scalingevents.NewService(scalingevents.Options{
+		Client: client, Scope: scope, Prices: o.page.Prices, Log: log, Store: func(context.Context) (*artifact.Store, error) { return store, nil },
+	})
 	switch o.auth {
 	case authKubernetes:
 		// Callers do not wait for what the program reads of the cluster.

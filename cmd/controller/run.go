@@ -29,6 +29,8 @@ import (
 	"github.com/self-scaling/self-scaling/api/listen"
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
 	"github.com/self-scaling/self-scaling/cmd/internal/engine"
+	"github.com/self-scaling/self-scaling/cmd/internal/pageflags"
+	"github.com/self-scaling/self-scaling/cmd/internal/scalingevents"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/controller"
@@ -53,6 +55,7 @@ type settings struct {
 	store, config, listen, metricsListen, apiAccount, webhook string
 	webhookPort                                               int
 	secret                                                    secret
+	page                                                      pageflags.Flags // only its prices
 }
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
@@ -60,6 +63,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags := flag.NewFlagSet("controller", flag.ContinueOnError)
 	s.register(flags)
 	s.loads.register(flags)
+	s.page.RegisterPrices(flags)
 	flags.StringVar(&s.store, "store", "", "`URL` of the store")
 	flags.StringVar(&s.config, "config", installation.Path, "`file` with the description of the installation")
 	flags.StringVar(&s.secret.name, "store-secret", "", "`name` of the Secret with the store's URL and credentials, which may be made later. Its files are in "+secretPath)
@@ -81,6 +85,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	if s.store == "" || s.scope.Namespace == "" {
 		return schemas.Errorf(schemas.CodeInvalidConfig, "flags -store and -namespace must be given")
+	}
+	if err := s.page.Validate(true); err != nil {
+		return err
 	}
 	tracer, err := tracing.Start(ctx, "self-scaling-controller", programVersion(), log)
 	if err != nil {
@@ -111,6 +118,7 @@ type program struct {
 	source  bool // the collector asks the sampler, and not Prometheus
 	engine  *engine.Engine
 	events  *clusterstate.Events
+	planned *scalingevents.Runner
 	metrics *prometheus.Registry
 	changes *changes
 	log     *slog.Logger
@@ -149,6 +157,7 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 	if p.events, err = clusterstate.NewEvents(p.watched, s.scope.Namespace, identity); err != nil {
 		return nil, err
 	}
+	p.planned = scalingevents.NewRunner(scalingevents.Options{Client: p.client, Scope: scope, Store: p.openStore, Prices: s.page.Prices, Log: log})
 	p.source = install.Prometheus == ""
 	p.sampler = usage.New(p.client, usage.Options{Scope: scope, RecentOnly: !p.source, Log: log})
 	counts := controller.NewMetrics(0)
@@ -183,7 +192,7 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 		}
 		return 0
 	})
-	p.metrics.MustRegister(counts, leading, command.BuildInfo("controller", programVersion()), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	p.metrics.MustRegister(counts, p.planned, leading, command.BuildInfo("controller", programVersion()), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return p, nil
 }
 
@@ -290,6 +299,7 @@ func (p *program) lead(ctx context.Context) {
 	var all sync.WaitGroup
 	all.Go(func() { p.watched.Run(ctx) })
 	all.Go(func() { c.Run(ctx) })
+	all.Go(func() { p.planned.Run(ctx) })
 	all.Go(func() { p.engine.Run(ctx) })
 	all.Wait()
 }

@@ -43,6 +43,9 @@ const (
 	// after a colon the reason. The field has the higher one of this and the decided floor. A run adds
 	// the annotation if its decision allows live floors, and the controller changes it.
 	AnnotationLiveFloor = "self-scaling.github.io/live-floor"
+	// AnnotationEventFloor has the floor that a ScalingEvent asks for now, such as
+	// "12 until 2026-11-27T22:00:00Z for shop/sale (4 pods before)". The field has the highest of all floors.
+	AnnotationEventFloor = "self-scaling.github.io/event-floor"
 	// AnnotationUserMinReplicas is the user's own number, or [Unset], see [Autoscaler.UserMin].
 	AnnotationUserMinReplicas = "self-scaling.github.io/user-min-replicas"
 	// AnnotationTarget is the target CPU utilization that self-scaling has written, in percent.

@@ -29,6 +29,8 @@ type Component struct {
 	TargetUID string
 	// Replicas is the number in the spec of the workload.
 	Replicas int32
+	// Ready is the number of its pods that are Ready.
+	Ready int32
 	// Requests are the requests of the newest pod that has no startup boost or,
 	// without pods, of the pod template. See [PodRequests].
 	Requests schemas.Requests
@@ -146,6 +148,11 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 	out := &Component{ID: f.id, Instance: f.instance, Requests: schemas.Requests{}, Target: &framework.Target{
 		APIVersion: f.ref.APIVersion, Kind: f.ref.Kind, Name: f.ref.Name, CurrentReplicas: int32(len(f.pods)), Message: f.message,
 	}}
+	for _, p := range f.pods {
+		if p.Ready {
+			out.Ready++
+		}
+	}
 	sizing, leads := w.sizing(f), f.leads()
 	out.LeadTime, out.Starts = LeadTime(leads), len(leads)
 	if sizing != nil {

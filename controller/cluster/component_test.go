@@ -184,7 +184,7 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minRe
 	want := &cluster.Component{
 		ID:        schemas.ComponentID{Namespace: "default", Service: "shop", Component: "web"},
 		Target:    &framework.Target{APIVersion: "apps/v1", Kind: "Deployment", Name: "web", Scalable: true, CurrentReplicas: 1, MaxReplicas: 9},
-		TargetUID: "web", Replicas: 3,
+		TargetUID: "web", Replicas: 3, Ready: 1,
 		Requests: schemas.Requests{schemas.CPU: 1.35}, // b requests no memory, so that the pod's is not known
 		Limits:   schemas.Requests{}, LeadTime: 90 * time.Second, Starts: 1,
 	}

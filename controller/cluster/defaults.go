@@ -85,6 +85,9 @@ func (p Policies) Resolve(c *Component) (Resolved, error) {
 	if policy == nil && r.Policy.Mode == schemas.Auto { // a pause is known only through a policy
 		r.Policy.Mode, r.Sources["mode"] = schemas.Shadow, "the built-in default, until the service has a "+v1alpha1.Kind
 	}
+	if policy != nil {
+		r.Policy.Events = EventPeriods(policy)[c.ID.Component]
+	}
 	if policy != nil && IsPaused(policy) {
 		r.Policy.Mode, r.Sources["mode"] = schemas.Off, "a pause"
 	}

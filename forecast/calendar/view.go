@@ -21,6 +21,7 @@ type view struct {
 	local    *schemas.Series // by local time
 	unmarked *schemas.Series // the same without marked buckets
 	marked   []Occurrence
+	kept     []*schemas.Series // the usage of occurrences before the series
 }
 
 // View returns a series for forecasters: by local time, written as if it were UTC, and
@@ -28,11 +29,41 @@ type view struct {
 // forecast needs to cover the given number. Restore turns that forecast into one of the
 // original series. It is nil if forecasters can use the series as it is.
 func (c Calendar) View(s *schemas.Series, steps int) (seen *schemas.Series, ahead int, restore func(*schemas.Forecast) *schemas.Forecast) {
+	return c.ViewAfter(nil, s, steps)
+}
+
+// ViewAfter is [Calendar.View] with the usage of occurrences that began before the series: see
+// [Calendar.Earlier].
+func (c Calendar) ViewAfter(earlier []*schemas.Series, s *schemas.Series, steps int) (seen *schemas.Series, ahead int, restore func(*schemas.Forecast) *schemas.Forecast) {
 	if c.plain() || s.Len() == 0 {
 		return s, steps, nil
 	}
 	v := c.view(s, steps)
-	return v.bridged(), v.steps(steps), func(f *schemas.Forecast) *schemas.Forecast { return v.restore(f, steps) }
+	seen = v.bridged()
+	if len(earlier) > 0 {
+		oldest := slices.MinFunc(earlier, func(a, b *schemas.Series) int { return a.Start.Compare(b.Start) })
+		v.kept, v.marked = earlier, c.Between(oldest.Start, s.Time(s.Len()+steps))
+	}
+	return seen, v.steps(steps), func(f *schemas.Forecast) *schemas.Forecast { return v.restore(f, steps) }
+}
+
+// Earlier returns the occurrences, from oldest on, by which the events within [from, to) are forecast.
+func (c Calendar) Earlier(oldest, from, to time.Time) []Occurrence {
+	left := map[string]int{}
+	for _, o := range c.Between(from, to) {
+		left[o.Key] = mostOccurrences
+	}
+	if len(left) == 0 {
+		return nil
+	}
+	var out []Occurrence
+	for _, o := range slices.Backward(c.Between(oldest, from)) {
+		if left[o.Key] > 0 && !o.End.After(from) {
+			left[o.Key]--
+			out = append(out, o)
+		}
+	}
+	return out
 }
 
 // WithoutEvents returns the values of a series for training: by local time, and without the
@@ -212,14 +243,14 @@ func (v *view) restore(f *schemas.Forecast, steps int) *schemas.Forecast {
 	for k := range steps {
 		t := made.Time(k)
 		for _, o := range v.at(t) {
-			mean, ok := v.earlier(o, t, v.local.Mean)
+			mean, ok := v.earlier(o, t, means)
 			if !ok {
 				continue
 			}
-			v.put(made.Row(k), made.Levels, mean+v.residual(o, k, v.local.Mean))
+			v.put(made.Row(k), made.Levels, mean+v.residual(o, k, means))
 			if k < peaks {
-				if peak, ok := v.earlier(o, t, v.local.Max); ok {
-					v.put(made.PeakRow(k), made.Levels, peak+v.residual(o, k, v.local.Max))
+				if peak, ok := v.earlier(o, t, peaksOf); ok {
+					v.put(made.PeakRow(k), made.Levels, peak+v.residual(o, k, peaksOf))
 				}
 			}
 			break
@@ -249,7 +280,8 @@ const mostOccurrences = 5
 // earlier returns the median usage of the newest earlier occurrences, at the same time
 // since their start. A holiday without any has the usage of the newest Sundays, or else
 // Saturdays, at that time of day.
-func (v *view) earlier(o Occurrence, t time.Time, values []float64) (float64, bool) {
+func (v *view) earlier(o Occurrence, t time.Time, of statistic) (float64, bool) {
+	values := of(v.local)
 	if values == nil {
 		return 0, false
 	}
@@ -260,11 +292,16 @@ func (v *view) earlier(o Occurrence, t time.Time, values []float64) (float64, bo
 		if e.Key != o.Key || !e.Start.Before(o.Start) || into >= wallClock(e.End, zone).Sub(wallClock(e.Start, zone)) {
 			continue
 		}
-		k := v.local.Index(wallClock(e.Start, zone).Add(into))
-		if k < 0 || k >= v.local.Len() || math.IsNaN(values[k]) {
+		value := valueAt(v.local, wallClock(e.Start, zone).Add(into), of)
+		for _, s := range v.kept {
+			if math.IsNaN(value) {
+				value = valueAt(s, e.Start.Add(into), of)
+			}
+		}
+		if math.IsNaN(value) {
 			continue
 		}
-		if known = append(known, values[k]); len(known) == mostOccurrences {
+		if known = append(known, value); len(known) == mostOccurrences {
 			break
 		}
 	}
@@ -275,6 +312,20 @@ func (v *view) earlier(o Occurrence, t time.Time, values []float64) (float64, bo
 		return 0, false
 	}
 	return orderstat.Median(known), true
+}
+
+// statistic selects the means or the peaks of a series.
+type statistic func(*schemas.Series) []float64
+
+func means(s *schemas.Series) []float64   { return s.Mean }
+func peaksOf(s *schemas.Series) []float64 { return s.Max }
+
+// valueAt returns the value of a series at an instant, or NaN.
+func valueAt(s *schemas.Series, at time.Time, of statistic) float64 {
+	if k := s.Index(at); k >= 0 && k < len(of(s)) {
+		return of(s)[k]
+	}
+	return math.NaN()
 }
 
 // weekend returns the usage at a time of day on the newest unmarked Sundays or, if there
@@ -305,8 +356,8 @@ func (v *view) weekend(local time.Time, values []float64) []float64 {
 // residual returns, for the k-th step ahead, the difference between a current occurrence
 // and its earlier ones. It is measured on the last four buckets, and decays like the
 // residuals of the bank.
-func (v *view) residual(o Occurrence, k int, values []float64) float64 {
-	end := v.series.End()
+func (v *view) residual(o Occurrence, k int, of statistic) float64 {
+	values, end := of(v.local), v.series.End()
 	if !o.Start.Before(end) {
 		return 0
 	}
@@ -320,7 +371,7 @@ func (v *view) residual(o Occurrence, k int, values []float64) float64 {
 		if i < 0 || i >= v.local.Len() || math.IsNaN(values[i]) {
 			continue
 		}
-		if was, ok := v.earlier(o, t, values); ok {
+		if was, ok := v.earlier(o, t, of); ok {
 			known = append(known, values[i]-was)
 		}
 	}

@@ -7,6 +7,7 @@
 //
 //   - Which floor does a decision plan? [PlanOf], from the moves of package replicas.
 //   - Does the planned or the live floor count? [Higher].
+//   - What does a ScalingEvent add? An [Event], which counts if it is higher still.
 //   - When does a floor move or expire? [Next].
 //   - How fast may it rise? [Pace.Step].
 //   - May a workload keep its floor? [Facts.Reason].

@@ -23,6 +23,7 @@ const (
 	Release                // restore everything
 	Remove                 // the same, and delete an autoscaler that self-scaling has created
 	Forget                 // remove a copy of a record, and change no value
+	Schedule               // set or remove the floor of an event, and otherwise tick
 )
 
 // Intent is an action with its arguments.
@@ -38,6 +39,10 @@ type Intent struct {
 	OwnedTarget *Value
 
 	Live schemas.LiveFloor
+
+	// Event is the floor to schedule, and Component names the workload that it is for.
+	Event     Event
+	Component string
 
 	// Pods are the replicas of the workload, or 0 if they are unknown. Arrival is the time at which the
 	// autoscaler gets the result, if that is later than the time of the intent. Both matter only for a [Pace].
@@ -64,10 +69,11 @@ type Outcome struct {
 func Next(r Record, in Intent, now time.Time) (Record, Outcome) {
 	expired := !now.Before(r.Expires)
 	foreign := in.Installation != "" && r.Installation != "" && in.Installation != r.Installation
+	opens := in.Action == Decide || in.Action == Schedule && in.Event.Replicas > 0 // it may begin a record
 	switch {
-	case in.Action != Decide && !r.Recorded && !r.Owned: // the writer may still have to clean up
+	case !opens && !r.Recorded && !r.Owned: // the writer may still have to clean up
 		return r, Outcome{Untouched: in.Action == Expire}
-	case foreign && (in.Action != Decide || !expired):
+	case foreign && (!opens || !expired || now.Before(r.Event.Until)):
 		return r, Outcome{Untouched: true, Foreign: true}
 	case in.Action == Forget:
 		for i := range r.Fields {
@@ -85,23 +91,29 @@ func Next(r Record, in Intent, now time.Time) (Record, Outcome) {
 			return r.restored(), Outcome{}
 		}
 		r = r.ended()
-		if in.Action != Decide {
+		if !opens {
 			return r, Outcome{}
 		}
 	}
 	if r.Fields[Target].Lowered && !r.Owned { // both were chosen for the user's earlier target
 		r.Target, r.Window = 0, 0
 	}
+	unplanned := r.Unplanned()
+	r, rescheduled := r.scheduled(&in, now)
+	expired = !now.Before(r.Expires)
 	switch in.Action {
 	case Decide:
 		return r.decide(in, now)
 	case Follow:
+		if rescheduled { // which is left to a tick
+			return r, Outcome{Untouched: true}
+		}
 		return r.follow(in, now)
 	case Withdraw, Release, Remove:
 		return r.restored(), Outcome{Why: in.Why}
 	}
 	switch {
-	case expired && r.Owned && !r.Fields[MinReplicas].Borrowed():
+	case expired && (unplanned || !r.Recorded || r.Owned && !r.Fields[MinReplicas].Borrowed()):
 		return r.restored(), Outcome{}
 	case expired:
 		return r.restored(), Outcome{Why: "it has expired", Expired: true}
@@ -110,6 +122,7 @@ func Next(r Record, in Intent, now time.Time) (Record, Outcome) {
 		untuned, out := r.apply(&in, now)
 		out.Untuned = true
 		return untuned, out
+	case rescheduled:
 	case in.Action == Expire, r.Owned && len(r.at(now).Floors) == len(r.Floors) && !r.Rising():
 		return r, Outcome{Untouched: true}
 	}

@@ -17,6 +17,7 @@ const (
 // Record is what self-scaling overrides in one autoscaler, and for how long.
 type Record struct {
 	Plan
+	Event Event
 	// Component and Workload are what the floor was decided for, and Installation is who has decided.
 	Component, Workload, Installation string
 	Fields                            [fieldCount]Field
@@ -60,7 +61,7 @@ func (f Field) Changes() bool { return !f.Desired.Is(f.Live) }
 // Holds reports whether the record is needed: something is overridden, may be before the next decision, or
 // is in a backoff after too many resets.
 func (r *Record) Holds() bool {
-	return r.Moves() || r.Rising() || slices.ContainsFunc(r.Fields[:], func(f Field) bool { return f.Overridden() || f.Resets.Contested() })
+	return r.Moves() || r.Event.Replicas > 0 || r.Rising() || slices.ContainsFunc(r.Fields[:], func(f Field) bool { return f.Overridden() || f.Resets.Contested() })
 }
 
 // Changes reports whether a field has to be written.
@@ -72,7 +73,7 @@ func (r *Record) ownMinimum() int32 { return int32(max(r.Fields[MinReplicas].Own
 // restored returns the record with the user's original values.
 func (r Record) restored() Record {
 	r.Plan = Plan{Floors: schemas.Moves{{}}, Expires: r.Expires}
-	r.Pace = Pace{}
+	r.Pace, r.Event = Pace{}, Event{}
 	for i, f := range r.Fields {
 		r.Fields[i] = Field{State: f.State, Desired: f.Own}
 	}

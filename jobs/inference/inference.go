@@ -132,6 +132,7 @@ func (c *Config) run(ctx context.Context, env jobs.Env) error {
 	if err != nil || !ok {
 		return err
 	}
+	defer p.keepOccurrences(ctx, env, snapshot) // after the floors, which must not wait for it
 	return p.apply(ctx, env, &record)
 }
 
@@ -264,6 +265,9 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 				}
 				tuning.Prepare(candidates[i], choices[few[i].Component])
 				minutes.complete(candidates[i], current)
+			}
+			if err := p.addEarlier(ctx, snapshot, candidates, from); err != nil {
+				return nil, fmt.Errorf("read the usage of earlier calendar events: %w", err)
 			}
 			if err := balance.Charge(ctx, snapshot, candidates, choices, set.DataUntil); err != nil {
 				return nil, fmt.Errorf("count what floors have cost: %w", err)

@@ -25,3 +25,14 @@ const (
 //
 //go:embed scalingpolicies.yaml
 var CRD []byte
+
+// The names of a ScalingEvent. Its spec is a schemas.EventSpec, and its status a schemas.EventStatus.
+const (
+	EventKind     = "ScalingEvent"
+	EventResource = "scalingevents"
+)
+
+// EventCRD is the CustomResourceDefinition of ScalingEvents, in YAML.
+//
+//go:embed scalingevents.yaml
+var EventCRD []byte

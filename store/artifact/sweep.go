@@ -37,10 +37,11 @@ type SweepOptions struct {
 func DefaultSweepOptions() SweepOptions {
 	return SweepOptions{
 		Heads: map[schemas.Pipeline]int{
-			schemas.SamplesHead:   7 * 96,
-			schemas.ModelsHead:    31,
-			schemas.DecisionsHead: 96,
-			schemas.TodayHead:     4,
+			schemas.SamplesHead:     7 * 96,
+			schemas.ModelsHead:      31,
+			schemas.DecisionsHead:   96,
+			schemas.TodayHead:       4,
+			schemas.OccurrencesHead: 4,
 		},
 		Runs:  14 * 24 * time.Hour,
 		Grace: 48 * time.Hour,

@@ -307,6 +307,12 @@ func TestTheControllerMayDoWhatItDoes(t *testing.T) {
 				return g.Get("horizontalpodautoscalers", "prod", "web").GetAnnotations()["self-scaling.github.io/floor"] == ""
 			})
 			comes(t, "people are told so", said, func() bool { return len(g.List("events")) > 0 })
+			g.Load("kubectl", "apiVersion: self-scaling.github.io/v1alpha1\nkind: ScalingPolicy\nmetadata: {name: own, namespace: prod}\nspec: {service: shop, mode: Auto}\n---\n"+
+				"apiVersion: self-scaling.github.io/v1alpha1\nkind: ScalingEvent\nmetadata: {name: hold, namespace: prod, creationTimestamp: '"+time.Now().UTC().Format(time.RFC3339)+"'}\nspec: {selector: {}, duration: 1h, replicas: 3}")
+			comes(t, "an event raises the floor, and is noted in the policy", said, func() bool {
+				return g.Get("horizontalpodautoscalers", "prod", "web").GetAnnotations()["self-scaling.github.io/floor"] == "3" &&
+					g.Get("scalingpolicies", "prod", "own").GetAnnotations()["self-scaling.github.io/events"] != ""
+			})
 			end()
 			g.mustBeAllowed(t)
 		})
@@ -380,6 +386,8 @@ func TestWhoServesTheInterfaceMayDoWhatItDoes(t *testing.T) {
 				{"POST", "/v1/services", `{"services":[{"name":"shop","managed":false}]}`, 200},
 				{"POST", "/v1/train-values", `{"Future_data":"2","History_data":"7"}`, 200},
 				{"GET", "/v1/train-values", "", 200},
+				{"POST", "/v1/scalingevents/-", `{"name":"hold","spec":{"selector":{},"duration":"1h","keep":true}}`, 201},
+				{"GET", "/v1/scalingevents", "", 200},
 				{"POST", "/v1/runs", `{"pipeline":"infer"}`, 202},
 				{"GET", "/v1/runs", "", 200},
 				{"POST", "/v1/deleteData", "", 200},

@@ -244,6 +244,9 @@ func TestADefinitionThatIsSomebodyElsesIsLeftAlone(t *testing.T) {
 			if got := strings.Contains(files["self-scaling/templates/crds.yaml"], crd); got != tt.owned {
 				t.Errorf("the definition is the release's: %v, want %v", got, tt.owned)
 			}
+			if got := strings.Contains(files["self-scaling/templates/crds.yaml"], "scalingevents.self-scaling.github.io"); got == strings.Contains(tt.values, "enabled: false") {
+				t.Errorf("the definition of events, which the cluster lacks, is installed: %v", got)
+			}
 			if notes := files["self-scaling/templates/NOTES.txt"]; !strings.Contains(notes, tt.notes) {
 				t.Errorf("notes lack %q:\n%s", tt.notes, notes)
 			}

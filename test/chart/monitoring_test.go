@@ -15,6 +15,7 @@ import (
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/apitest"
 	"github.com/self-scaling/self-scaling/controller"
+	eventmetrics "github.com/self-scaling/self-scaling/internal/event/metrics"
 	"github.com/self-scaling/self-scaling/store/artifact/metered"
 )
 
@@ -36,7 +37,7 @@ var description = regexp.MustCompile(`fqName: "([a-z_]+)".*variableLabels: {([a-
 // descriptions returns those of all metrics that our programs have.
 func descriptions(t *testing.T) <-chan *prometheus.Desc {
 	t.Helper()
-	all := &collectors{controller.NewMetrics(0)}
+	all := &collectors{controller.NewMetrics(0), &eventmetrics.Collector{}}
 	apitest.New(t, nil, func(c *api.Config) { c.Metrics = all })
 	metered.Drivers(nil, all)
 	metered.Volume(all)

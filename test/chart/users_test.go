@@ -154,7 +154,7 @@ func TestRolesForPeopleAllowWhatTheInterfaceAsksFor(t *testing.T) {
 		}
 		for _, rule := range userRoles(t, mustRender(t, ""))[name].Rules {
 			for _, resource := range rule.Resources {
-				if strings.HasPrefix(resource, "scalingpolicies") {
+				if strings.HasPrefix(resource, "scalingpolicies") || strings.HasPrefix(resource, "scalingevents") {
 					continue // the cluster's own
 				}
 				for _, verb := range rule.Verbs {

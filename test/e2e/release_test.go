@@ -52,7 +52,7 @@ func newRelease(t *testing.T, c cluster) *release {
 	t.Helper()
 	r := &release{cluster: c, namespace: c.namespace(t, "restricted"), name: "self-scaling"}
 	r.credentials(t, "s3://self-scaling/"+r.namespace+storeQuery, storePassword)
-	c.must(t, "kubectl", "apply", "--server-side", "--force-conflicts", "--filename="+chart+"/files/scalingpolicies.yaml")
+	c.must(t, "kubectl", "apply", "--server-side", "--force-conflicts", "--filename="+chart+"/files/scalingpolicies.yaml", "--filename="+chart+"/files/scalingevents.yaml")
 	return r
 }
 

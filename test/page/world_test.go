@@ -47,6 +47,7 @@ type world struct {
 	server    *api.Server
 	view      *view.View
 	gate      *gate
+	events    events
 }
 
 // setup says what is different from the usual world: one of a real installation's
@@ -124,7 +125,7 @@ func newWorld(t testing.TB, s setup) *world {
 		Workflow: func(r *workflows.Run) *wire.Workflow {
 			return &wire.Workflow{Namespace: "self-scaling", Name: r.ID, UIURL: "https://argo.example/workflows/self-scaling/" + r.ID}
 		},
-		Prices: wire.Prices{CoreHour: .05, Currency: "EUR"},
+		Prices: wire.Prices{CoreHour: .05, Currency: "EUR"}, ScalingEvents: &w.events,
 		Access: reviewed(s.access), Page: web.Handler(""), Version: "v0.1.0", Simulation: simulation, Clock: now, Refresh: 100 * time.Millisecond,
 	})
 	if err != nil {

@@ -13,17 +13,20 @@ import {Badge, Choice, Loading, Missing, Toasts, toast} from './ui.js';
 import {Components} from './views/components.js';
 import {Component} from './views/component.js';
 import {Decisions} from './views/decisions.js';
+import {Event, Events} from './views/events.js';
 import {Run, Runs} from './views/runs.js';
 import {Accuracy} from './views/accuracy.js';
 import {Savings} from './views/savings.js';
 import {SignIn, SignOut} from './views/signin.js';
 
-const tabs = [['components', 'Components'], ['savings', 'Savings'], ['decisions', 'Decisions'], ['runs', 'Runs'], ['accuracy', 'Accuracy']];
+const tabs = [['components', 'Components'], ['events', 'Events'], ['savings', 'Savings'], ['decisions', 'Decisions'], ['runs', 'Runs'], ['accuracy', 'Accuracy']];
 
 function route() {
   const {segments: [view = '', ...rest]} = address.read();
   if (view === '' || (view === 'components' && rest.length === 0)) return {tab: 'components', view: html`<${Components} />`};
   if (view === 'components' && rest.length === 3) return {tab: view, view: html`<${Component} key=${rest.join('/')} id=${model.parse(rest)} />`};
+  if (view === 'events' && rest.length === 0) return {tab: view, view: html`<${Events} />`};
+  if (view === 'events' && rest.length === 2) return {tab: view, view: html`<${Event} key=${rest.join('/')} namespace=${rest[0]} name=${rest[1]} />`};
   if (view === 'savings' && rest.length === 0) return {tab: view, view: html`<${Savings} />`};
   if (view === 'decisions' && rest.length === 0) return {tab: view, view: html`<${Decisions} />`};
   if (view === 'runs' && rest.length === 0) return {tab: view, view: html`<${Runs} />`};
@@ -70,7 +73,7 @@ function App() {
 function Header({tab, status, changed}) {
   return html`<header class="top">
     <a class="brand" href="#/components"><${Mark} /><span>self-scaling</span></a>
-    <nav aria-label="Main">${tabs.filter(([id]) => id !== 'runs' || !status?.namespaces).map(([id, name]) => html`<a key=${id} href=${`#/${id}`} aria-current=${tab === id ? 'page' : undefined}>${name}</a>`)}</nav>
+    <nav aria-label="Main">${tabs.filter(([id]) => (id !== 'runs' || !status?.namespaces) && (id !== 'events' || status?.scalingEvents)).map(([id, name]) => html`<a key=${id} href=${`#/${id}`} aria-current=${tab === id ? 'page' : undefined}>${name}</a>`)}</nav>
     <div class="status">
       ${status?.namespaces && html`<${Badge} title=${`You see only ${status.namespaces.join(', ')}`}>${format.count(status.namespaces.length, 'namespace')}<//>`}
       ${status && !status.write && !status.writeNamespaces && html`<${Badge} title="You may look, but not change anything">Read only<//>`}

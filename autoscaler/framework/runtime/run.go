@@ -150,7 +150,7 @@ func (r *Result) interrupted(ctx context.Context) bool {
 // binding cycle needs neither, and those of all components of a run need not be in
 // memory together.
 func (r *Result) Release() {
-	r.Candidate.Series, r.Candidate.Measured, r.Candidate.Pods = nil, nil, nil
+	r.Candidate.Series, r.Candidate.Measured, r.Candidate.Earlier, r.Candidate.Pods = nil, nil, nil, nil
 	for resource := range r.Forecasts {
 		r.Forecasts[resource] = nil // that there was one still counts
 	}
@@ -242,7 +242,11 @@ func highest(c *framework.Candidate) map[schemas.Resource]float64 {
 			continue
 		}
 		top := math.Inf(-1)
-		for _, values := range [][]float64{s.Mean, s.Max} {
+		all := [][]float64{s.Mean, s.Max}
+		for _, earlier := range c.Earlier[r] {
+			all = append(all, earlier.Mean, earlier.Max)
+		}
+		for _, values := range all {
 			for _, v := range values {
 				if v > top {
 					top = v

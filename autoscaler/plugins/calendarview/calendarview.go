@@ -34,6 +34,22 @@ func (p *Calendar) HasEvent(service string, from, to time.Time) bool {
 	return len(p.calendars.Of(service).Between(from, to)) > 0
 }
 
+// Marked calls visit with each occurrence of a service's events within a period.
+func (p *Calendar) Marked(service string, from, to time.Time, visit func(start, end time.Time)) {
+	for _, o := range p.calendars.Of(service).Between(from, to) {
+		visit(o.Start, o.End)
+	}
+}
+
+// Earlier calls visit with the occurrences within [oldest, before) that the forecast of [from, to) uses.
+func (p *Calendar) Earlier(service string, oldest, before, from, to time.Time, visit func(start, end time.Time)) {
+	for _, o := range p.calendars.Of(service).Earlier(oldest, from, to) {
+		if o.Start.Before(before) {
+			visit(o.Start, o.End)
+		}
+	}
+}
+
 // restoreKey is the key of what turns a forecast of the view into one of the series.
 type restoreKey struct{ resource schemas.Resource }
 
@@ -43,7 +59,7 @@ func (p *Calendar) View(_ context.Context, state *framework.CycleState, c *frame
 	if len(own.Between(c.Now, c.Now.Add(2*schemas.DefaultStep+c.Policy.LeadTime))) > 0 { // until the decision expires
 		framework.WriteEvent(state)
 	}
-	seen, ahead, restore := own.View(c.Series[r], steps)
+	seen, ahead, restore := own.ViewAfter(c.Earlier[r], c.Series[r], steps)
 	if restore == nil {
 		return nil, 0, framework.NewStatus(framework.Skip, schemas.NoForecast, "the service has no calendar and no time zone")
 	}

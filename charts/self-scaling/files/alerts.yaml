@@ -86,9 +86,17 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: The forecast of the next day needs more pods than maxReplicas allows
+          summary: The forecast or a scheduled floor of the next day needs more pods than maxReplicas allows
           description: Neither a floor nor the autoscaler goes beyond it. The status of the policy says how many are needed, and when.
           runbook_url: {{ $runbook }}#selfscalingmaxreplicastoolow
+      - alert: SelfScalingEventBlocked
+        expr: max by (namespace, event) (selfscaling_event_feasible) == 0 and max by (namespace, event) (selfscaling_event_start_timestamp_seconds) - time() < 86400
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The ScalingEvent {{ `{{ $labels.namespace }}/{{ $labels.event }}` }} will not get all its pods
+          description: It starts within a day, or is running. Its status names each workload that is blocked, and the command that removes the obstacle.
+          runbook_url: {{ $runbook }}#selfscalingeventblocked
       - alert: SelfScalingBudgetLimited
         expr: max by (namespace, service, component) (selfscaling_budget_limited{mode="Auto"}) > 0
         for: 30m

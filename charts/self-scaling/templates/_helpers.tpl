@@ -113,6 +113,9 @@ app.kubernetes.io/part-of=self-scaling,app.kubernetes.io/instance={{ include "se
 - -store=$(STORE_URL)
 - -config=/etc/self-scaling/config/installation.yaml
 {{ include "self-scaling.scopeArgs" $root }}
+{{- if eq $program "controller" }}
+{{- include "self-scaling.priceArgs" $root }}
+{{- end }}
 {{- if and (eq $program "controller") $root.Values.store.credentials }}
 - -store-secret={{ $root.Values.store.existingSecret }}
 {{- end }}
@@ -472,11 +475,15 @@ annotations:
 {{/* Whether the definition of policies is this release's. One that is there already and
      belongs to another release, or to nobody, is used as it is: Helm would refuse to take
      it over. */}}
-{{- define "self-scaling.ownsDefinition" -}}
-{{- if .Values.crds.enabled -}}
-{{- $there := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "scalingpolicies.self-scaling.github.io" -}}
+{{- define "self-scaling.ownsDefinition" }}{{ include "self-scaling.owns" (list . "scalingpolicies") }}{{ end }}
+
+{{/* The same for the definition of any resource. */}}
+{{- define "self-scaling.owns" -}}
+{{- $root := index . 0 -}}
+{{- if $root.Values.crds.enabled -}}
+{{- $there := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" (printf "%s.self-scaling.github.io" (index . 1)) -}}
 {{- $annotations := dig "metadata" "annotations" dict $there -}}
-{{- if or (not $there) (and (eq (get $annotations "meta.helm.sh/release-name") .Release.Name) (eq (get $annotations "meta.helm.sh/release-namespace") .Release.Namespace)) -}}
+{{- if or (not $there) (and (eq (get $annotations "meta.helm.sh/release-name") $root.Release.Name) (eq (get $annotations "meta.helm.sh/release-namespace") $root.Release.Namespace)) -}}
 true
 {{- end -}}
 {{- end -}}

@@ -1,10 +1,15 @@
-{{/* Prices and login, for the program that serves the page. Values of an earlier release lack both. */}}
-{{- define "self-scaling.pageArgs" -}}
+{{/* Prices, for the savings and for the cost of events. Values of an earlier release lack them. */}}
+{{- define "self-scaling.priceArgs" -}}
 {{- range $key, $flag := dict "coreHour" "core-hour" "gibHour" "gib-hour" "currency" "currency" }}
 {{- with get ($.Values.prices | default dict) $key }}
 - {{ printf "--price-%s=%v" $flag . | quote }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* Prices and login, for the program that serves the page. */}}
+{{- define "self-scaling.pageArgs" -}}
+{{- include "self-scaling.priceArgs" . }}
 {{- if include "self-scaling.loginSecret" . }}
 {{- $v := .Values.login }}
 - {{ printf "--login-issuer=%s" $v.issuer | quote }}

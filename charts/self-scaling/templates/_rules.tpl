@@ -25,6 +25,13 @@
 {{- range $program, $sets := dict "standalone" (list "paused" "pause") "api" (list "paused" "pause") "controller" (list "paused") "inference" (list "paused") -}}
 {{- if hasKey $watched $program }}{{ $_ := set $own $program (concat (get $own $program | default list) $sets) }}{{ end -}}
 {{- end -}}
+{{- /* Events count in the namespace of the release, too. They need the quotas, which standalone has anyway. */}}
+{{- range $program, $sets := dict "standalone" (list "runEvents" "askEvents") "api" (list "askEvents") "controller" (list "runEvents") -}}
+{{- if hasKey $watched $program -}}
+{{- $_ := set $watched $program (concat (get $watched $program) $sets (ternary list (list "quotas") (eq $program "standalone"))) -}}
+{{- if $.Values.watchNamespaces }}{{ $_ := set $own $program (concat (get $own $program) $sets) }}{{ end -}}
+{{- end -}}
+{{- end -}}
 {{- dict "watched" $watched "own" $own | toYaml -}}
 {{- end -}}
 
@@ -155,6 +162,40 @@
   verbs: [create, patch]
 {{- end }}
 
+{{- define "self-scaling.rules.runEvents" }}
+# Carrying out ScalingEvents.
+- apiGroups: [self-scaling.github.io]
+  resources: [scalingevents]
+  verbs: [list, watch]
+- apiGroups: [self-scaling.github.io]
+  resources: [scalingevents/status]
+  verbs: [patch]
+{{- end }}
+
+{{- define "self-scaling.rules.askEvents" }}
+# ScalingEvents that people ask the REST API for.
+- apiGroups: [self-scaling.github.io]
+  resources: [scalingevents]
+  verbs: [list, create, delete]
+{{- end }}
+
+{{- define "self-scaling.rules.quotas" }}
+# Whether the pods of an event have room.
+- apiGroups: [""]
+  resources: [resourcequotas]
+  verbs: [list]
+{{- end }}
+
+{{- define "self-scaling.rules.forgetEvents" }}
+# The events, whose status then tells of no floor.
+- apiGroups: [self-scaling.github.io]
+  resources: [scalingevents]
+  verbs: [list]
+- apiGroups: [self-scaling.github.io]
+  resources: [scalingevents/status]
+  verbs: [patch]
+{{- end }}
+
 {{- define "self-scaling.rules.restore" }}
 # Every autoscaler that may bear a floor.
 - apiGroups: [autoscaling]
@@ -167,6 +208,7 @@
   resources: [verticalpodautoscalers]
   verbs: [list]
 {{- include "self-scaling.rules.release" . }}
+{{- include "self-scaling.rules.forgetEvents" . }}
 # The policies, whose status then tells of no floor.
 - apiGroups: [self-scaling.github.io]
   resources: [scalingpolicies]
@@ -279,6 +321,8 @@
   verbs: [create, patch, delete]
 {{- end }}
 
+{{- define "self-scaling.own.runEvents" }}{{ include "self-scaling.rules.runEvents" . }}{{ end }}
+{{- define "self-scaling.own.askEvents" }}{{ include "self-scaling.rules.askEvents" . }}{{ end }}
 {{- define "self-scaling.own.tell" }}{{ include "self-scaling.rules.tell" . }}{{ end }}
 {{- define "self-scaling.own.retell" }}{{ include "self-scaling.rules.retell" . }}{{ end }}
 
@@ -297,7 +341,7 @@
      are what its routes ask for. */}}
 {{- define "self-scaling.users.viewer" }}
 - apiGroups: [self-scaling.github.io]
-  resources: [components, decisions, forecasts, history, models, policies, runs, services, status, trainflags]
+  resources: [components, decisions, forecasts, history, models, policies, runs, scalingevents, services, status, trainflags]
   verbs: [get]
 {{- end }}
 
@@ -307,7 +351,7 @@
   resources: [models, policies, services, trainflags]
   verbs: [update]
 - apiGroups: [self-scaling.github.io]
-  resources: [runs]
+  resources: [runs, scalingevents]
   verbs: [create, delete]
 - apiGroups: [self-scaling.github.io]
   resources: [data]
@@ -324,16 +368,16 @@
 {{- include "self-scaling.users.editor" . }}
 {{- include "self-scaling.users.policies" . }}
 - apiGroups: [self-scaling.github.io]
-  resources: [scalingpolicies]
+  resources: [scalingevents, scalingpolicies]
   verbs: [create, update, patch, delete]
 {{- end }}
 
 {{- define "self-scaling.users.policies" }}
 - apiGroups: [self-scaling.github.io]
-  resources: [scalingpolicies]
+  resources: [scalingevents, scalingpolicies]
   verbs: [get, list, watch]
 - apiGroups: [self-scaling.github.io]
-  resources: [scalingpolicies/status]
+  resources: [scalingevents/status, scalingpolicies/status]
   verbs: [get]
 {{- end }}
 

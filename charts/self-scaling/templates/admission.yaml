@@ -63,7 +63,7 @@ spec:
 {{- /* Floors that an earlier version has left there are given back. */}}
 {{- define "self-scaling.admissionElsewhere" -}}
 kubernetes:
-  resources: {apiGroups: [autoscaling, keda.sh, self-scaling.github.io], apiVersions: ["*"], resources: [horizontalpodautoscalers, scaledobjects, scalingpolicies], operations: [CREATE, UPDATE, DELETE]}
+  resources: {apiGroups: [autoscaling, keda.sh, self-scaling.github.io], apiVersions: ["*"], resources: [horizontalpodautoscalers, scaledobjects, scalingevents, scalingpolicies], operations: [CREATE, UPDATE, DELETE]}
   validations:
     - expression: >-
         oldObject != null && has(oldObject.metadata.annotations) && 'self-scaling.github.io/floor' in oldObject.metadata.annotations

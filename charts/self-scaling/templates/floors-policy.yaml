@@ -114,7 +114,7 @@ spec:
           JSONPatch{op: 'remove', path: '/metadata/managedFields/' + string(i) + '/fieldsV1/f:spec'}) :
           (!variables.holds ? [] :
           (has(object.metadata.annotations) ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}]) +
-          ['component', 'workload', 'scale-up-limit', 'installation', 'expires', 'decided', 'live-floor', 'contested', 'user-min-replicas-by', 'resets', 'target-resets', 'stabilization-window-resets'
+          ['component', 'workload', 'scale-up-limit', 'installation', 'expires', 'decided', 'live-floor', 'event-floor', 'contested', 'user-min-replicas-by', 'resets', 'target-resets', 'stabilization-window-resets'
           {{- range $fields }}, '{{ .mark }}', '{{ .own }}'{{ end }}].map(k, '{{ $mark }}' + k in variables.before && !('{{ $mark }}' + k in variables.marks),
           JSONPatch{op: 'add', path: '{{ $path }}' + k, value: variables.before['{{ $mark }}' + k]})
           {{- range $name, $f := $fields }}

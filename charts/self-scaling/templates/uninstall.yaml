@@ -21,7 +21,9 @@ metadata:
 automountServiceAccountToken: true
 {{- end }}
 {{- if $.Values.rbac.create }}
-{{- range $namespace := $.Values.watchNamespaces | default (list "") }}
+{{- $watched := $.Values.watchNamespaces | default (list "") }}
+{{- /* Events count in the namespace of the release, too. */}}
+{{- range $namespace := ternary (append $watched $.Release.Namespace | uniq) $watched (not (empty $.Values.watchNamespaces)) }}
 {{- $kind := ternary "Role" "ClusterRole" (ne $namespace "") }}
 {{- $name := include "self-scaling.grant" (list $ $job) }}
 ---
@@ -38,7 +40,7 @@ metadata:
   annotations:
     {{- toYaml (merge (dict "helm.sh/hook-weight" "-10") $hook) | nindent 4 }}
 rules:
-{{- include "self-scaling.rules.restore" $ | indent 2 }}
+{{- include (ternary "self-scaling.rules.restore" "self-scaling.rules.forgetEvents" (has $namespace $watched)) $ | indent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}Binding

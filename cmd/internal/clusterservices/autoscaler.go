@@ -42,6 +42,7 @@ func describeFloor(c *wire.Component, a *cluster.Autoscaler) {
 	if !ok {
 		least = a.Bounds().Min // the default
 	}
+	c.ScalingEvent = a.Event()
 	if c.AutoscalerMin = &least; c.Policy.Mode != schemas.Shadow {
 		c.LiveFloor = (*wire.LiveFloor)(a.LiveFloor())
 	}

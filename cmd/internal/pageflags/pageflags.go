@@ -21,11 +21,16 @@ type Login struct{ Issuer, ClientID, URL, Scopes, Secrets string }
 // DefaultScopes are asked for as far as the provider offers them. Any other list is sent as it is.
 const DefaultScopes = "email,profile,groups"
 
-// Register adds the flags.
-func (o *Flags) Register(f *flag.FlagSet) {
+// RegisterPrices adds the flags of the prices.
+func (o *Flags) RegisterPrices(f *flag.FlagSet) {
 	f.Float64Var(&o.Prices.CoreHour, "price-core-hour", 0, "`price` of a CPU core for an hour, which turns savings into money")
 	f.Float64Var(&o.Prices.GiBHour, "price-gib-hour", 0, "`price` of a GiB of memory for an hour")
 	f.StringVar(&o.Prices.Currency, "price-currency", "", "`name` of the currency, such as EUR")
+}
+
+// Register adds all flags.
+func (o *Flags) Register(f *flag.FlagSet) {
+	o.RegisterPrices(f)
 	f.StringVar(&o.Login.Issuer, "login-issuer", "", "`URL` of the cluster's OIDC provider, through which people log in (default: no login)")
 	f.StringVar(&o.Login.ClientID, "login-client-id", "", "`ID` of a client there, whose tokens the cluster accepts")
 	f.StringVar(&o.Login.URL, "login-url", "", "`URL` of the page, as browsers see it")

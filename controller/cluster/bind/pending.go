@@ -75,7 +75,7 @@ func (w *Writer) bindAny(ctx context.Context, c *framework.Candidate, d *schemas
 // outdated reports whether an autoscaler has the record of a newer decision.
 func outdated(d *schemas.Decision, a *cluster.Autoscaler) bool {
 	r, _ := read(a)
-	return r.Contested == "" && r.Expires.After(d.Expires)
+	return r.Contested == "" && !r.Unplanned() && r.Expires.After(d.Expires)
 }
 
 // unlessOutdated wishes a decision, unless a newer one has reached the autoscaler.

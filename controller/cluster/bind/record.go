@@ -18,7 +18,7 @@ func read(a *cluster.Autoscaler) (floor.Record, map[string]string) {
 	maps.DeleteFunc(marks, func(name, _ string) bool { return !slices.Contains(loan.Marks, name) })
 	r := floor.Record{
 		Component: marks[cluster.AnnotationComponent], Workload: marks[loan.Workload], Pace: floor.ParsePace(marks[loan.Pace]),
-		Installation: marks[cluster.AnnotationInstallation], Contested: marks[cluster.AnnotationContested],
+		Installation: marks[cluster.AnnotationInstallation], Contested: marks[cluster.AnnotationContested], Event: floor.ParseEvent(marks[cluster.AnnotationEventFloor]),
 		Autoscaler: floor.Autoscaler{
 			Recorded: len(marks) > 0, HPA: a.Resource == cluster.HPAResource, Owned: a.Owned(), Paused: cluster.IsPaused(a.Object),
 			MaxReplicas: int32(loan.Most(a.Object)), ScaleTarget: loan.ScaleTarget(a.Object), ScaleUp: a.ScaleUpLimit(),
@@ -52,6 +52,7 @@ func marksOf(r *floor.Record) map[string]string {
 	}
 	out[cluster.AnnotationComponent], out[cluster.AnnotationInstallation], out[cluster.AnnotationContested] = r.Component, r.Installation, r.Contested
 	out[loan.Workload], out[loan.Pace] = r.Workload, r.Pace.String()
+	out[cluster.AnnotationEventFloor] = r.Event.String()
 	out[cluster.AnnotationExpires] = r.Expires.UTC().Format(time.RFC3339)
 	for _, name := range loan.Fields {
 		f := r.Fields[name]
@@ -62,7 +63,7 @@ func marksOf(r *floor.Record) map[string]string {
 			out[name.ResetsMark()] = f.Resets.String()
 		}
 	}
-	if r.Moves() || r.Rising() || holds && !r.Fields[loan.Floor].Overridden() {
+	if r.Moves() || r.Rising() || r.Event.Replicas > 0 || holds && !r.Fields[loan.Floor].Overridden() {
 		out[cluster.AnnotationDecided] = cluster.SpellDecided(r.Floors)
 	}
 	if r.Live != nil {

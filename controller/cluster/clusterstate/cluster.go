@@ -204,7 +204,7 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 		if n, ok := a.Live(); ok {
 			out.MinReplicas = &n
 		}
-		out.Live, out.Contest = a.LiveFloor(), a.Contest()
+		out.Live, out.Contest, out.Event = a.LiveFloor(), a.Contest(), a.Event()
 		out.Least, out.Most = a.Bounds().Min, a.Bounds().Max
 	}
 	own := policies[serviceOf(c.ID)]

@@ -63,6 +63,7 @@ func Kinds() []Kind {
 		{"argoproj.io/v1alpha1", "Rollout", "rollouts", true},
 		{"metrics.k8s.io/v1beta1", "PodMetrics", "pods", false},
 		{"self-scaling.github.io/v1alpha1", "ScalingPolicy", "scalingpolicies", false},
+		{"self-scaling.github.io/v1alpha1", "ScalingEvent", "scalingevents", false},
 	}
 }
 

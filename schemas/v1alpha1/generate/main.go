@@ -1,9 +1,10 @@
 // Command generate writes scalingpolicies.yaml, the CustomResourceDefinition, from the
-// skeleton beside this file and the table of settings.
+// skeleton beside this file and the table of settings, and scalingevents.yaml from its types.
 package main
 
 import (
 	_ "embed"
+	"errors"
 	"fmt"
 	"os"
 	"reflect"
@@ -18,7 +19,11 @@ const file = "scalingpolicies.yaml"
 var skeleton string
 
 func main() {
-	if err := os.WriteFile(file, []byte(generate()), 0o644); err != nil {
+	events, err := generateEvents()
+	if err == nil {
+		err = errors.Join(os.WriteFile(file, []byte(generate()), 0o644), os.WriteFile(eventFile, events, 0o644))
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "generate:", err)
 		os.Exit(1)
 	}

@@ -13,3 +13,10 @@ func TestTheDefinitionIsUpToDate(t *testing.T) {
 		t.Errorf("run make generate (-checked in +generated):\n%s", diff)
 	}
 }
+
+func TestTheDefinitionOfEventsIsUpToDate(t *testing.T) {
+	generated, err := generateEvents()
+	if diff := cmp.Diff(string(v1alpha1.EventCRD), string(generated)); err != nil || diff != "" {
+		t.Errorf("run make generate (-checked in +generated): %v\n%s", err, diff)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,6 +39,7 @@ var errCrash = errors.New("the writer has crashed")
 // order is one order. Its steps run in other goroutines, too, but never two at a time.
 type order struct {
 	*rand.Rand
+	events   *rand.Rand // nil in the orders of [Rare], which events would change
 	t        testing.TB
 	writer   *cluster.Client
 	objects  dynamic.ResourceInterface
@@ -59,6 +61,9 @@ type order struct {
 // Play plays the order of a seed in an empty namespace. Admitted says that admission keeps floors there.
 func Play(t testing.TB, config *rest.Config, namespace string, admitted bool, seed uint64) {
 	o := &order{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, admitted: admitted, now: time.Now(), story: []string{fmt.Sprint("seed ", seed)}}
+	if !slices.Contains(Rare, seed) {
+		o.events = rand.New(rand.NewPCG(seed, 1))
+	}
 	user, err := cluster.NewClient(config)
 	if err != nil {
 		t.Fatal(err)
@@ -159,6 +164,9 @@ func (o *order) disturb(next http.RoundTripper) http.RoundTripper {
 
 func (o *order) step() {
 	o.left--
+	if o.events != nil && o.events.IntN(4) == 0 {
+		o.schedule()
+	}
 	switch ctx := o.t.Context(); o.IntN(16) {
 	case 0, 1, 2:
 		o.decide()
@@ -207,6 +215,19 @@ func (o *order) decide() {
 	o.tell("decide %d %v, target %v, window %d, live %t", d.MinReplicas, d.Moves, d.Policy.TunedTarget, d.Policy.TunedWindow, d.Live != nil)
 	a, _ := o.seen()
 	o.wrote(Decide(o.t.Context(), o.writer, a, d))
+}
+
+// schedule begins, moves or ends the floor of a ScalingEvent, which may outlast the decision.
+func (o *order) schedule() {
+	a, all := o.seen()
+	var floors []bind.EventFloor
+	replicas, lasts := pick[int32](o, 0, 3, 5, 9, 9), pick(o, 5*time.Minute, 3*time.Hour)
+	if replicas > 0 {
+		floors = []bind.EventFloor{{Component: o.manifest.Component(), Autoscaler: a, Replicas: replicas, Event: "shop/sale", Until: o.now.Add(lasts), Before: 2}}
+	}
+	o.tell("event floor %d for %s", replicas, lasts)
+	_, err := bind.NewKeeper(o.writer).SetEventFloors(o.t.Context(), all, o.now, floors)
+	o.wrote(err)
 }
 
 // edit changes the manifest.

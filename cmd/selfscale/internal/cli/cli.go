@@ -47,6 +47,11 @@ type Commands struct {
 	Doctor    Func[DoctorOptions]
 	UI        Func[UIOptions]
 
+	CreateEvent Func[EventOptions] // and check, and hold
+	ListEvents  Func[EventOptions]
+	ShowEvent   Func[EventOptions]
+	DeleteEvent Func[EventOptions]
+
 	ListModels    Func[ModelsOptions]
 	ShowModel     Func[ShowModelOptions]
 	CompareModels Func[CompareModelsOptions]
@@ -164,7 +169,7 @@ then looks for the installation in kubectl's own cluster.`,
 		newStart("train", "Train the models now", do, console),
 		newStart("infer", "Forecast and decide now", do, console),
 		newRuns(do, console), newDecisions(do, console), newExplain(do, console), newBalance(do, console), newDoctor(do.Doctor, console),
-		newModels(do, console), newUI(do, console),
+		newEvent(do, console), newHold(do, console), newModels(do, console), newUI(do, console),
 	)
 	setHelp(root)
 	return root

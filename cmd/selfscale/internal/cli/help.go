@@ -20,6 +20,7 @@ var groups = map[string]string{
 	"demo": tryGroup, "report": tryGroup, "run": tryGroup, "replay": tryGroup, "backtest": tryGroup,
 	"services": serviceGroup, "manage": serviceGroup, "explain": serviceGroup, "forecast": serviceGroup, "history": serviceGroup,
 	"decisions": serviceGroup, "balance": serviceGroup, "pause": serviceGroup, "resume": serviceGroup, "ui": serviceGroup, "release": operateGroup,
+	"event": serviceGroup, "hold": serviceGroup,
 	"doctor": operateGroup, "runs": operateGroup, "train": operateGroup, "infer": operateGroup, "models": operateGroup, "serve": operateGroup,
 }
 

@@ -512,6 +512,9 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 	d := x.Decision
 	if d == nil {
 		say("", "Nothing has been decided about it yet.")
+		if x.ScalingEvent != "" && x.AutoscalerMin != nil {
+			say("", "The floor is %d: the ScalingEvent %s asks for it.", *x.AutoscalerMin, x.ScalingEvent)
+		}
 	} else {
 		state := "it is in force"
 		if len(d.Moves) < 2 && d.Live == nil {
@@ -520,6 +523,8 @@ func tell(c cli.Console, x *wire.Component, form string) error {
 		switch {
 		case x.Policy.Mode == schemas.Off:
 			state = "the mode is Off, so your own minReplicas applies"
+		case x.Policy.Mode == schemas.Auto && x.ScalingEvent != "":
+			state = "it is in force during an event"
 		case x.Policy.Mode != schemas.Auto:
 			state = "the mode is " + string(x.Policy.Mode) + ", so it is not written"
 		case !d.Applied:

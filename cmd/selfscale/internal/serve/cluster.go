@@ -19,6 +19,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/plugins/calendarview"
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterservices"
 	pagelogin "github.com/self-scaling/self-scaling/cmd/internal/login"
+	"github.com/self-scaling/self-scaling/cmd/internal/scalingevents"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/admission"
@@ -82,6 +83,7 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		backfill:  o.Backfill,
 		notify:    events.Notify,
 		admission: admission.Check(client, o.Webhook, scope.Namespaces...),
+		events:    &scalingevents.Options{Client: client, Scope: scope, Prices: o.Page.Prices, Log: log},
 	}
 	if o.Auth == cli.AuthKubernetes {
 		// The reviews of callers must not use up the requests that write floors.

@@ -27,6 +27,7 @@ import (
 	"github.com/self-scaling/self-scaling/api/web"
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
+	"github.com/self-scaling/self-scaling/cmd/internal/scalingevents"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
@@ -72,6 +73,8 @@ type world struct {
 	sweeps    *controller.Retention // nil if nothing is deleted unasked
 	notify    func(controller.Notice)
 	admission func(context.Context) error // nil without a webhook
+	// events describes the cluster for ScalingEvents. It is nil where there are none.
+	events *scalingevents.Options
 	// run runs the environment until ctx ends. It is optional.
 	run func(ctx context.Context) error
 }
@@ -154,6 +157,7 @@ type server struct {
 	store      *artifact.Store
 	pipelines  *embedded.Pipelines
 	controller *controller.Controller
+	events     *scalingevents.Runner // nil without a cluster
 	view       *view.View
 	api        *api.Server
 	metrics    *prometheus.Registry
@@ -202,10 +206,16 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 	if s.view, err = view.New(store, looks); err != nil {
 		return s, err
 	}
+	var events api.ScalingEvents
+	if w.events != nil {
+		w.events.Store = func(context.Context) (*artifact.Store, error) { return store, nil }
+		s.events, events = scalingevents.NewRunner(*w.events), scalingevents.NewService(*w.events)
+		s.metrics.MustRegister(s.events)
+	}
 	s.api, err = api.New(api.Config{
 		View: s.view, Services: w.services, TrainValues: w.trainValues, Submitter: runs.Submitter(s.pipelines.Submitter()), Pipelines: workflows.All(),
 		Records: records{record.NewReader(store)}, Sweep: s.sweep, Rollback: s.rollBack, Access: w.access, Page: web.Handler(""), Hosts: s.hosts(),
-		Login: w.login, Prices: o.Page.Prices, Version: version, Refresh: refresh, Simulation: w.simulation, Clock: w.clock, Metrics: s.metrics, Log: log,
+		Login: w.login, ScalingEvents: events, Prices: o.Page.Prices, Version: version, Refresh: refresh, Simulation: w.simulation, Clock: w.clock, Metrics: s.metrics, Log: log,
 	})
 	if err != nil {
 		return s, err
@@ -305,6 +315,9 @@ func (s *server) run(ctx context.Context, c cli.Console, tracer *tracing.Tracer)
 	group.Go(func() error { s.controller.Run(ctx); return nil })
 	group.Go(func() error { s.api.Run(ctx); return nil })
 	group.Go(func() error { s.watchVolume(ctx); return nil })
+	if s.events != nil {
+		group.Go(func() error { s.events.Run(ctx); return nil })
+	}
 	if s.world.run != nil {
 		group.Go(func() error { return s.world.run(ctx) })
 	}

@@ -34,7 +34,7 @@ const Pace = Prefix + "scale-up-limit"
 
 // Marks are all annotations of a record.
 var Marks = []string{
-	Prefix + "component", Prefix + "installation", Prefix + "expires", Prefix + "decided", Prefix + "live-floor", Prefix + "contested", AppliedBy, Workload, Pace,
+	Prefix + "component", Prefix + "installation", Prefix + "expires", Prefix + "decided", Prefix + "live-floor", Prefix + "event-floor", Prefix + "contested", AppliedBy, Workload, Pace,
 	Floor.Mark(), Floor.OwnMark(), Floor.ResetsMark(),
 	Target.Mark(), Target.OwnMark(), Target.ResetsMark(),
 	Window.Mark(), Window.OwnMark(), Window.ResetsMark(),

@@ -1,0 +1,106 @@
+// ScalingEvents: the list, and one event with its check, its progress and its result.
+
+import {html, useState} from '../lib.js';
+import * as client from '../client.js';
+import * as format from '../format.js';
+import {useWrite, useQuery, useServer} from '../data.js';
+import {Badge, Dialog, Empty, Fact, Heading, Loaded, Missing, Progress, Time, toast} from '../ui.js';
+import {Obstacles, Plan, Totals, added} from './plan.js';
+
+const phases = {
+  Scheduled: ['quiet', 'Scheduled'], RampingUp: ['busy', 'Ramping up'], Active: ['good', 'Active'],
+  RampingDown: ['busy', 'Ramping down'], Ended: ['quiet', 'Ended'], Invalid: ['bad', 'Invalid'],
+};
+
+function Phase({status}) {
+  const [look, name] = phases[status.phase] ?? ['quiet', 'Not checked yet'];
+  return html`<${Badge} look=${look}>${name}<//>`;
+}
+
+const running = status => status.phase === 'RampingUp' || status.phase === 'Active';
+
+function Pods({status, name}) {
+  const t = status.total;
+  if (!t?.planned) return html`<span class="unknown">${format.unknown}</span>`;
+  if (running(status)) return html`<${Progress} done=${t.ready} total=${t.planned} label=${`Ready pods of ${name}`} />`;
+  return html`<span class="num">${t.before} to ${t.planned}</span>`;
+}
+
+export function Events() {
+  const server = useServer();
+  const [planning, plan] = useState(false);
+  const query = useQuery('scalingevents', async signal => (await client.get('scalingevents', {signal})).body.items);
+  const order = events => events.toSorted((a, b) => (a.status.phase === 'Ended') - (b.status.phase === 'Ended') || (a.status.start ?? '').localeCompare(b.status.start ?? ''));
+  return html`
+    <${Heading} actions=${(server.write || server.writeNamespaces.length > 0) && html`<button type="button" class="primary" onClick=${() => plan(true)}>Plan an event</button>`}>Events<//>
+    ${planning && html`<${Plan} namespace=${server.write ? '' : server.writeNamespaces[0]} close=${() => plan(false)} />`}
+    <${Loaded} query=${query} what="The events" rows=${4}>${events => (events.length === 0
+      ? html`<div class="card"><${Empty} title="No event is planned">An event gives many workloads more pods for a time: for a sale, a load test or an incident.<//></div>`
+      : html`<div class="card flush"><table class="list events">
+        <thead><tr><th scope="col">Event</th><th scope="col">Phase</th><th scope="col">Start</th><th scope="col">Asks for</th><th scope="col">Pods</th><th scope="col">Workloads</th></tr></thead>
+        <tbody>${order(events).map(({namespace, name, status}) => html`<tr key=${`${namespace}/${name}`}>
+          <th scope="row"><a href=${`#/events/${client.segments(namespace, name)}`}>${name}</a><span class="sub">${namespace}</span></th>
+          <td data-label="Phase"><${Phase} status=${status} /></td>
+          <td data-label="Start"><${Time} at=${status.start} /></td>
+          <td data-label="Asks for">${status.amount ?? format.unknown}</td>
+          <td data-label="Pods"><${Pods} status=${status} name=${name} /></td>
+          <td data-label="Workloads"><span class="num">${status.total?.workloads ?? format.unknown}</span>${' '}
+            ${status.total?.blocked > 0 && html`<${Badge} look="warn">${status.total.blocked} blocked<//>`}</td></tr>`)}</tbody>
+      </table></div>`)}<//>`;
+}
+
+export function Event({namespace, name}) {
+  const path = client.segments(namespace, name);
+  // The list has an event of the installation's namespace as far as it concerns the reader's namespaces.
+  const query = useQuery(`scalingevents/${path}`, async signal => {
+    const {body} = await client.get(client.query('scalingevents', {name, workloads: true}), {signal});
+    return {event: body.items.find(e => e.namespace === namespace)};
+  });
+  if (query.data && !query.data.event) return html`<${Missing} title="There is no such event" to="events">It may have been deleted.<//>`;
+  const status = query.data?.event.status;
+  return html`
+    <${Heading} name=${name} actions=${status && html`<${Delete} namespace=${namespace} name=${name} path=${path} status=${status} />`}>${name} <span class="sub">${namespace}</span><//>
+    <${Loaded} query=${query} what="The event" rows=${6}>${() => html`
+      <p class="lead"><${Phase} status=${status} /> ${format.capital(status.message)}</p>
+      ${status.total && html`
+        <${Totals} status=${status} ready=${running(status)} />
+        <dl class="facts card"><${Fact} name="Asks for">${status.amount}<//><${Fact} name="Floors rise from"><${Time} at=${status.rampStart} /><//>
+          <${Fact} name="Start"><${Time} at=${status.start} /><//><${Fact} name="End"><${Time} at=${status.end} /><//></dl>
+        ${status.total.blocked > 0 && html`<section class="card" aria-labelledby="obstacles"><h2 id="obstacles">Obstacles</h2><${Obstacles} status=${status} /></section>`}
+        ${status.workloads && html`<${Workloads} status=${status} />`}`}`}<//>`;
+}
+
+function Workloads({status}) {
+  const columns = [
+    [status.phase === 'Scheduled' ? 'Pods now' : 'Pods before', w => w.before], ['Asked for', w => w.asked], ['At the peak', w => w.planned],
+    running(status) && ['Ready', w => w.ready], ['Added', added],
+    status.total.observedTimes && ['Load by forecast', w => (w.observedTimes ? `${w.observedTimes.toFixed(1)} times` : format.unknown)],
+  ].filter(Boolean);
+  return html`<div class="card flush"><table class="list">
+    <thead><tr><th scope="col">Workload</th>${columns.map(([label]) => html`<th scope="col" class="right" key=${label}>${label}</th>`)}</tr></thead>
+    <tbody>${status.workloads.map(w => html`<tr key=${`${w.namespace}/${w.service}/${w.component}`}>
+      <th scope="row"><a href=${`#/components/${client.segments(w.namespace, w.service, w.component)}`}>${w.service}/${w.component}</a>${' '}
+        ${w.obstacles && html`<${Badge} look="warn">Blocked<//>`}<span class="sub">${w.namespace}</span></th>
+      ${columns.map(([label, value]) => html`<td class="right num" data-label=${label} key=${label}>${value(w)}</td>`)}</tr>`)}</tbody>
+  </table></div>`;
+}
+
+function Delete({namespace, name, path, status}) {
+  const write = useWrite(namespace);
+  const [asked, ask] = useState(null);
+  if (!write) return null;
+  const confirm = async () => {
+    ask({busy: true});
+    try {
+      await client.change('DELETE', `scalingevents/${path}`);
+      toast(`Deleted the event ${name}.`);
+      location.hash = '#/events';
+    } catch (error) {
+      ask({error});
+    }
+  };
+  return html`<button type="button" onClick=${() => ask({})}>${running(status) ? 'End now' : 'Delete'}</button>
+    ${asked && html`<${Dialog} title=${`Delete the event ${name}?`} confirm="Delete" busy=${asked.busy} error=${asked.error} onConfirm=${confirm} onCancel=${() => ask(null)}>
+      <p>Its floors end within seconds, without a ramp. The autoscalers then remove the pods that the load does not need. If the event comes from Git, delete it there.</p>
+    <//>`}`;
+}

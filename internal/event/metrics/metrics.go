@@ -1,0 +1,66 @@
+// Package metrics has the Prometheus metrics of ScalingEvents.
+package metrics
+
+import (
+	"cmp"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/self-scaling/self-scaling/internal/event"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+func describe(name, help string) *prometheus.Desc {
+	return prometheus.NewDesc("selfscaling_event_"+name, help, []string{"namespace", "event"}, nil)
+}
+
+var (
+	feasibleDesc = describe("feasible", "1 if every workload of a ScalingEvent can get its pods, and 0 if one cannot, or if the event is invalid or selects nothing. An event that is over has no series.")
+	startDesc    = describe("start_timestamp_seconds", "When the pods of a ScalingEvent must be Ready.")
+	plannedDesc  = describe("planned_pods", "The pods that a ScalingEvent plans at its peak.")
+	readyDesc    = describe("ready_pods", "The planned pods of a ScalingEvent that are Ready.")
+)
+
+// Collector has the series of the events that it has last observed. The zero value has none.
+type Collector struct {
+	series atomic.Pointer[[]prometheus.Metric]
+}
+
+// Describe implements [prometheus.Collector].
+func (m *Collector) Describe(ch chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{feasibleDesc, startDesc, plannedDesc, readyDesc} {
+		ch <- d
+	}
+}
+
+// Collect implements [prometheus.Collector].
+func (m *Collector) Collect(ch chan<- prometheus.Metric) {
+	if series := m.series.Load(); series != nil {
+		for _, s := range *series {
+			ch <- s
+		}
+	}
+}
+
+// Observe replaces the series.
+func (m *Collector) Observe(all []*schemas.ScalingEvent, now time.Time) {
+	var series []prometheus.Metric
+	for _, o := range all {
+		start, end := event.Period(o)
+		if o.Status.Phase == "" || !start.IsZero() && !now.Before(end) {
+			continue
+		}
+		feasible := 0.0
+		if t := o.Status.Total; o.Status.Phase != schemas.EventInvalid && t.Workloads > 0 && t.Blocked == 0 {
+			feasible = 1
+		}
+		for desc, value := range map[*prometheus.Desc]float64{
+			feasibleDesc: feasible, startDesc: float64(cmp.Or(start, o.Created).Unix()), plannedDesc: float64(o.Status.Total.Planned), readyDesc: float64(o.Status.Total.Ready),
+		} {
+			series = append(series, prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, o.Namespace, o.Name))
+		}
+	}
+	m.series.Store(&series)
+}
