@@ -29,34 +29,35 @@ func newBacktest(run Func[BacktestOptions], console Console) *cobra.Command {
 	history, outage, after := "", "", ""
 	cmd := &cobra.Command{
 		Use:   "backtest",
-		Short: "Measure the forecasters on any series",
-		Long: `backtest measures how accurate each forecaster is. It forecasts several windows at the
-end of each series, each from the history before the window. The network is trained
-once, on the values before the oldest window of each series.
+		Short: "Measure the accuracy of the forecasting models on any time series",
+		Long: `backtest measures how accurate each forecasting model is. It forecasts several test windows at the
+end of each series, using only the history before each window. The neural network is trained once,
+on the values before the oldest window of each series.
 
-The data is CSV or Parquet with the columns series, time and value. Series may have
-different lengths and gaps. Values within one step are averaged. Files of usage, as
-"selfscale run" reads them, have a series for the CPU and one for the memory of each
-component.
+The data is CSV or Parquet with the columns series, time and value. Series may have gaps and
+different lengths. Values within one step are averaged. You can also pass a usage file, as for
+"selfscale run", which gives one CPU series and one memory series for each workload.
 
-The row "final" is the forecast that the autoscaler uses. MASE, sMAPE and OWA have the
-formulas of the M4 competition (its Naive2 is the row "naive2"). relMAE is the error
-divided by that of repeating the day before, as a geometric mean over the windows. The
-columns from "sQL" on measure the quantiles. "refused" is the share of the windows for
-which a model had no forecast. The last value counts there.
+The row "final" is the forecast that floors are computed from. MASE, sMAPE and OWA are defined as
+in the M4 competition, whose Naive2 is the row "naive2". relMAE is the error divided by the error
+of repeating the previous day, as a geometric mean over the windows, so below 1 is better. The
+columns from "sQL" on measure the quantiles. "refused" is the share of windows for which a model
+gave no forecast. In those windows, the last known value is scored instead.
 
-The last table divides the error of "final" by that of each other row, on the same
-windows. The interval holds for other series like these: it comes from 2,000 draws of
-whole series. If it includes 1, the difference may be chance.
+The last table divides the error of "final" by that of each other row, on the same windows. Its
+confidence interval comes from resampling whole series 2,000 times, so it applies to other series
+like these. If the interval includes 1, the difference may be chance.
 
---outage hides the usage of the last hours or days before each forecast, as an outage of
-the collection does. --after is the time from its end to the forecast.
+--outage hides some hours or days of usage before each forecast, as a monitoring outage would.
+--after is the time from the end of that outage to the forecast.
 
---export writes the windows and our forecasts as CSV, so that other programs can be
-measured on the same windows: windows.csv (window,
-series, part, time, value; part is "history" or "actual"), forecasts.csv (window,
-model, time, median), quantiles.csv (the same with q0.1 to q0.975) and report.json.
-test/chronos and test/neuralprophet in the source use it.`,
+--export writes the windows and the forecasts, so that you can measure other programs on the same
+windows. test/chronos and test/neuralprophet in the repository do that. The files are:
+
+  windows.csv     window, series, part, time, value; part is "history" or "actual"
+  forecasts.csv   window, model, time, median
+  quantiles.csv   the same, with q0.1 to q0.975
+  report.json     the results`,
 		Example: `  selfscale backtest --data usage.csv
   selfscale backtest --data m4-hourly.csv --step 1h --season 24 --horizon 48 --history 0 --origins 1
   selfscale backtest --data usage.csv --outage 36h --after 2h
@@ -109,11 +110,11 @@ test/chronos and test/neuralprophet in the source use it.`,
 	flags.IntVar(&o.Season, "season", 0, "steps in a season; 0 for a day")
 	flags.IntVar(&o.Horizon, "horizon", schemas.DefaultHorizon, "steps to forecast")
 	flags.StringVar(&history, "history", "14d", "length of the history before a forecast, such as 14d; 0 for all")
-	flags.IntVar(&o.Origins, "origins", 8, "greatest number of windows of each series")
+	flags.IntVar(&o.Origins, "origins", 8, "maximum number of test windows in each series")
 	flags.StringVar(&outage, "outage", "0", "time without measurements before each forecast, such as 36h")
 	flags.StringVar(&after, "after", "0", "time from the end of the outage to the forecast, such as 2h")
-	flags.Uint64Var(&o.Seed, "seed", 1, "seed of the training")
-	flags.StringVar(&o.Format, "format", TableOutput, "form of the answer: table, csv or json")
+	flags.Uint64Var(&o.Seed, "seed", 1, "random seed for training")
+	flags.StringVar(&o.Format, "format", TableOutput, "output format: table, csv or json")
 	flags.StringVar(&o.Export, "export", "", "folder to write the windows and all forecasts into, as CSV")
 	flags.StringVar(&o.Plot, "plot", "", "folder to draw the newest window of each series into")
 	return cmd

@@ -19,11 +19,16 @@ type PauseOptions struct {
 func newPause(do *Commands, console Console) *cobra.Command {
 	return pausing(do, console, true, &cobra.Command{
 		Use:   "pause [namespace/]service",
-		Short: "Give back everything now, for one service or for all",
-		Long: `pause gives back floors, targets and windows within seconds, whatever the modes are. It changes
-no setting, and lasts until selfscale resume, also over restarts. Usage is still measured.
---selector pauses each whole service in which a workload or its autoscaler has these labels.`,
-		Example: `  selfscale pause store/shop
+		Short: "Restore the original HPA settings, and stop changing them",
+		Long: `pause is the emergency stop. Within seconds, it restores your own minReplicas, CPU target and
+scale-down stabilization window in the autoscalers, whatever their mode is. It changes no
+setting of a ScalingPolicy, and usage is still measured. The pause survives restarts, and lasts
+until you run selfscale resume.
+
+You can pause one service, which is a group of workloads with one ScalingPolicy, or the whole
+installation. --selector pauses every service in which a workload or its autoscaler has the
+labels, including the other workloads of that service.`,
+		Example: `  selfscale pause prod/shop
   selfscale pause --selector team=payments
   selfscale pause --all`,
 	})
@@ -33,9 +38,9 @@ func newResume(do *Commands, console Console) *cobra.Command {
 	return pausing(do, console, false, &cobra.Command{
 		Use:   "resume [namespace/]service",
 		Short: "End a pause",
-		Long: `resume ends a pause, so that the modes count again. --all ends the pause of the installation.
-A service that was paused by its name stays paused until it is resumed by its name.`,
-		Example: `  selfscale resume store/shop
+		Long: `resume ends a pause, so that workloads in mode Auto get floors again. --all ends the pause of
+the whole installation. A service that you paused by name stays paused until you resume it by name.`,
+		Example: `  selfscale resume prod/shop
   selfscale resume --selector team=payments
   selfscale resume --all`,
 	})
@@ -73,8 +78,8 @@ func pausing(do *Commands, console Console, paused bool, cmd *cobra.Command) *co
 	}
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 	registerSelector(cmd, &o.Selector)
-	cmd.Flags().BoolVar(&all, "all", false, "the whole installation, also services that come later")
-	cmd.Flags().StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the service (default: all, and that of the kubeconfig's context first)")
+	cmd.Flags().BoolVar(&all, "all", false, "apply to the whole installation, including services that are deployed later")
+	cmd.Flags().StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the service (default: search all, and prefer that of the kubeconfig context)")
 	o.register(cmd, do)
 	return cmd
 }
@@ -95,12 +100,12 @@ func newRelease(run Func[ReleaseOptions], console Console) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "release",
-		Short: "Give back everything when the installation is gone",
-		Long: `release restores your own minReplicas, target and window in every autoscaler, and deletes the
-autoscalers that self-scaling has created. It needs only a kubeconfig: all that it must know is
-in the annotations of the autoscalers. It can be repeated.
+		Short: "Restore the original HPA settings after the installation is gone",
+		Long: `release restores your own minReplicas, CPU target and scale-down stabilization window in every
+autoscaler, and deletes the HPAs that self-scaling has created. It needs only a kubeconfig,
+because your original values are saved in annotations on the autoscalers. It is safe to repeat.
 
-An installation that still runs writes its floors again. Stop that one with selfscale pause.`,
+If self-scaling is still running, it will write its floors again. Use selfscale pause instead.`,
 		Example: `  selfscale release --all --dry-run
   selfscale release --all`,
 		Args: noArgs,
@@ -116,12 +121,12 @@ An installation that still runs writes its floors again. Stop that one with self
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.BoolVar(&all, "all", false, "every autoscaler")
-	flags.BoolVar(&o.DryRun, "dry-run", false, "show the changes, and make none")
+	flags.BoolVar(&all, "all", false, "restore every autoscaler (required)")
+	flags.BoolVar(&o.DryRun, "dry-run", false, "list what would be changed, and change nothing")
 	flags.StringSliceVarP(&o.Namespaces, "namespace", "n", nil, "`namespaces` of the autoscalers (default: all)")
-	flags.StringVar(&o.Installation, "installation", "", "`namespace` of an installation; the floors of others stay (default: none stay)")
+	flags.StringVar(&o.Installation, "installation", "", "restore only what the installation in this `namespace` has changed (default: every installation)")
 	flags.StringVar(&o.Kubeconfig, "kubeconfig", "", "kubeconfig `file` of the cluster")
-	flags.StringVar(&o.Context, "context", "", "context of the kubeconfig")
+	flags.StringVar(&o.Context, "context", "", "kubeconfig context to use")
 	registerOutput(cmd, &o.Output, forms)
 	return cmd
 }

@@ -12,13 +12,14 @@ import (
 const componentArgument = "[[namespace/]service/]component"
 
 // aboutNames explains that argument.
-const aboutNames = `A name may be COMPONENT, SERVICE/COMPONENT, NAMESPACE/WORKLOAD or
-NAMESPACE/SERVICE/COMPONENT. If it fits several components, the one in the namespace of your
-kubeconfig's context counts. If there is none, the command lists them.`
+const aboutNames = `A component is one workload, and a service is a group of workloads with one ScalingPolicy. Name
+a workload as COMPONENT, SERVICE/COMPONENT, NAMESPACE/WORKLOAD or NAMESPACE/SERVICE/COMPONENT.
+If several workloads match, the command takes the one in the namespace of your kubeconfig
+context. If none of them is there, it lists the matches.`
 
 // registerNamespace adds the flag for the namespace of a component.
 func registerNamespace(cmd *cobra.Command, namespace *string) {
-	cmd.Flags().StringVarP(namespace, "namespace", "n", "", "namespace of the component (default: all, and that of the kubeconfig's context first)")
+	cmd.Flags().StringVarP(namespace, "namespace", "n", "", "namespace of the workload (default: search all, and prefer that of the kubeconfig context)")
 }
 
 // parseComponent reads the name of a component. Parts that the name lacks are empty.

@@ -11,17 +11,18 @@ func newDemo(run Func[DemoOptions], console Console) *cobra.Command {
 	var o DemoOptions
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Show on recorded usage what self-scaling saves",
-		Long: `demo is selfscale report on the usage of sixteen real workloads, which ships with the
-program. It replays eight days of it minute by minute: with the HorizontalPodAutoscaler
-alone, with the floors that self-scaling sets under it, and with the target utilization that
-it advises as well. What is set on a day comes from the days before it. The demonstration
-needs no cluster and no network.
+		Short: "Show what self-scaling saves on sixteen recorded workloads",
+		Long: `demo runs selfscale report on the usage of sixteen real workloads, which is built into the
+program, so it needs no cluster and no network. It simulates eight days minute by minute in three
+ways: with the HorizontalPodAutoscaler (HPA) alone, with self-scaling raising the HPA's
+minReplicas (the floor), and with the recommended HPA settings as well. The settings for each day
+are computed only from the days before it.
 
-It prints the number of bad minutes, and what the pods cost. It writes
+It prints the bad minutes, in which the load is more than the Ready pods can serve, and the cost
+in replica-hours (one pod for one hour). It also writes two files:
 
-  report.html    a page with the worst morning of each workload, to open in a browser
-  summary.json   the same figures for programs`,
+  report.html    charts of each workload's worst morning, to open in a browser
+  summary.json   the same figures as JSON`,
 		Example: `  selfscale demo
   selfscale demo --out /tmp/demo`,
 		Args: noArgs,

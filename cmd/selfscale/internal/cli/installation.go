@@ -64,9 +64,9 @@ func (o *ServerOptions) register(cmd *cobra.Command, do *Commands) {
 func (o *ServerOptions) registerServer(cmd *cobra.Command, do *Commands) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&o.Server, "server", "", "`URL` of the API (default: $"+serverVariable+", else "+defaultServer+")")
-	flags.StringVar(&o.Token, "token", "", "bearer `token`, as kubectl create token makes one (default: $"+tokenVariable+")")
-	flags.StringVar(&o.CA, "ca", "", "PEM `file` with the authority that certifies the server (default: those of this system)")
+	flags.StringVar(&o.Server, "server", "", "`URL` of self-scaling's REST API (default: $"+serverVariable+", else "+defaultServer+")")
+	flags.StringVar(&o.Token, "token", "", "bearer `token`, for example from kubectl create token (default: $"+tokenVariable+")")
+	flags.StringVar(&o.CA, "ca", "", "PEM `file` with the CA certificate of the server (default: the system's CAs)")
 	completeBy(cmd, "server", cobra.NoFileCompletions)
 	completeBy(cmd, "token", cobra.NoFileCompletions)
 	o.registerCluster(cmd, do)
@@ -77,11 +77,11 @@ func (o *ServerOptions) registerCluster(cmd *cobra.Command, do *Commands) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.StringVar(&o.Cluster.Kubeconfig, "kubeconfig", "", "reach the installation through the API server of this kubeconfig `file`")
-	flags.StringVar(&o.Cluster.Context, "context", "", "reach the installation through the cluster of this context of the kubeconfig")
-	flags.StringVar(&o.Cluster.Namespace, "installed-in", "", "`namespace` of the installation in the kubeconfig's cluster (default: search in all)")
-	flags.StringVar(&o.Account, "account", "", "service account, `namespace/name`, whose token is used in the cluster (default: one of the installation's accounts for people)")
-	flags.StringVar(&o.As, "as", "", "`user` to act as in the cluster, as in kubectl")
-	flags.StringArrayVar(&o.AsGroups, "as-group", nil, "`group` to act as in the cluster, as in kubectl; can be repeated")
+	flags.StringVar(&o.Cluster.Context, "context", "", "reach the installation through the cluster of this kubeconfig context")
+	flags.StringVar(&o.Cluster.Namespace, "installed-in", "", "`namespace` that self-scaling is installed in (default: search all namespaces)")
+	flags.StringVar(&o.Account, "account", "", "ServiceAccount whose token is used, as `namespace/name` (default: one that the chart creates for users)")
+	flags.StringVar(&o.As, "as", "", "`user` to impersonate, as in kubectl")
+	flags.StringArrayVar(&o.AsGroups, "as-group", nil, "`group` to impersonate, as in kubectl; can be repeated")
 	completeBy(cmd, "context", completions(do, Contexts, o))
 	for _, free := range []string{"installed-in", "account", "as", "as-group"} {
 		completeBy(cmd, free, cobra.NoFileCompletions)
@@ -89,7 +89,7 @@ func (o *ServerOptions) registerCluster(cmd *cobra.Command, do *Commands) {
 }
 
 func registerOutput(cmd *cobra.Command, form *string, forms []string) {
-	cmd.Flags().StringVarP(form, "output", "o", TableOutput, "form of the answer: "+oneOf(forms))
+	cmd.Flags().StringVarP(form, "output", "o", TableOutput, "output format: "+oneOf(forms))
 	complete(cmd, "output", forms...)
 }
 
@@ -205,9 +205,12 @@ func newServices(do *Commands, console Console) *cobra.Command {
 	var o ServicesOptions
 	cmd := &cobra.Command{
 		Use:   "services",
-		Short: "List components with their modes, floors and reasons",
+		Short: "List workloads with their modes, floors and reasons",
+		Long: `services lists the workloads that self-scaling has found. COMPONENT names the workload. FLOOR is
+the minReplicas that its autoscaler has now or, in mode Shadow, would have. REASON says why in one
+word, and selfscale explain gives the details.`,
 		Example: `  selfscale services
-  selfscale services --namespace store --watch
+  selfscale services --namespace prod --watch
   selfscale services --promotion
   selfscale services --mode Shadow -o json`,
 		Args: noArgs,
@@ -230,10 +233,10 @@ func newServices(do *Commands, console Console) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&o.Mode, "mode", "", "only components in this mode: Off, Shadow or Auto")
+	flags.StringVar(&o.Mode, "mode", "", "list only workloads in this mode: Off, Shadow or Auto")
 	complete(cmd, "mode", modes...)
-	flags.BoolVar(&o.Promotion, "promotion", false, "list which components in mode Shadow are ready for Auto, and why the others are not")
-	flags.StringVarP(&o.Namespace, "namespace", "n", "", "only components of this namespace")
+	flags.BoolVar(&o.Promotion, "promotion", false, "list which workloads in mode Shadow are ready for Auto, and why the others are not")
+	flags.StringVarP(&o.Namespace, "namespace", "n", "", "list only workloads in this namespace")
 	completeBy(cmd, "namespace", completions(do, Namespaced, &o.ServerOptions))
 	registerWatch(cmd, &o.Watch)
 	o.register(cmd, do)
@@ -267,7 +270,7 @@ func newStart(pipeline, short string, do *Commands, console Console) *cobra.Comm
 			return do.Start(cmd.Context(), o, console)
 		},
 	}
-	cmd.Flags().BoolVar(&o.Wait, "wait", false, "wait for the end of the run, and fail if it fails")
+	cmd.Flags().BoolVar(&o.Wait, "wait", false, "wait until the run ends, and exit with an error if it fails")
 	o.register(cmd, do)
 	return cmd
 }
@@ -276,7 +279,10 @@ func newRuns(do *Commands, console Console) *cobra.Command {
 	var o RunsOptions
 	cmd := &cobra.Command{
 		Use:   "runs [run]",
-		Short: "List runs, or look at, wait for, stop or repeat one",
+		Short: "List pipeline runs, or show, wait for, stop or retry one",
+		Long: `runs lists the latest runs. A run is one execution of a pipeline, such as cycle, which collects
+usage and computes floors every 15 minutes by default. If a run has failed, MESSAGE says why.
+Name a run to show it, wait for it, stop it or retry it.`,
 		Example: `  selfscale runs --pipeline train
   selfscale runs train-2026-03-09T000500Z --wait
   selfscale runs train-2026-03-09T000500Z --retry`,
@@ -314,14 +320,14 @@ func newRuns(do *Commands, console Console) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&o.Pipeline, "pipeline", "", "only runs of this pipeline: cycle, collect, train, infer, full or review")
-	flags.StringVar(&o.Phase, "phase", "", "only runs in this phase: Pending, Running, Succeeded, Failed or Stopped")
+	flags.StringVar(&o.Pipeline, "pipeline", "", "list only runs of this pipeline: cycle, collect, train, infer, full or review")
+	flags.StringVar(&o.Phase, "phase", "", "list only runs in this phase: Pending, Running, Succeeded, Failed or Stopped")
 	complete(cmd, "pipeline", "cycle", "collect", "train", "infer", "full", "review")
 	complete(cmd, "phase", "Pending", "Running", "Succeeded", "Failed", "Stopped")
 	flags.IntVar(&o.Limit, "limit", 20, "number of runs to list")
 	flags.BoolVar(&o.Stop, "stop", false, "stop the run")
-	flags.BoolVar(&o.Retry, "retry", false, "start the same run again, under a new id")
-	flags.BoolVar(&o.Wait, "wait", false, "wait for the end of the run, and fail if it fails")
+	flags.BoolVar(&o.Retry, "retry", false, "start the same run again, under a new ID")
+	flags.BoolVar(&o.Wait, "wait", false, "wait until the run ends, and exit with an error if it fails")
 	registerWatch(cmd, &o.Watch)
 	o.register(cmd, do)
 	completeNames(cmd, do, RunIDs, &o.ServerOptions)
@@ -333,13 +339,14 @@ func newDecisions(do *Commands, console Console) *cobra.Command {
 	var namespace, since string
 	cmd := &cobra.Command{
 		Use:   "decisions [" + componentArgument + "]",
-		Short: "List decisions with their reasons, the newest first",
-		Long: `decisions lists the newest decisions. MESSAGE names the usage that the floor follows
-from. -o wide shows the whole reason, the run, and whether the floor was written.
+		Short: "List the floors that were planned and why, newest first",
+		Long: `decisions lists the latest decisions. A decision is the record of the floor (minReplicas) that one
+run planned for a workload. MESSAGE gives the usage that the floor was computed from. -o wide adds
+the full reason, the run, and whether the floor was written to the autoscaler.
 
 ` + aboutNames,
 		Example: `  selfscale decisions --reason FloorRaised --since 24h
-  selfscale decisions cart --namespace store --limit 5
+  selfscale decisions cart --namespace prod --limit 5
   selfscale decisions --watch`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if err := errors.Join(o.check(cmd), checkWatch(cmd, o.Watch, o.Output)); err != nil {
@@ -359,7 +366,7 @@ from. -o wide shows the whole reason, the run, and whether the floor was written
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&o.Reason, "reason", "", "only decisions with this reason, such as FloorRaised or StaleSamples")
+	flags.StringVar(&o.Reason, "reason", "", "list only decisions with this reason, such as FloorRaised or StaleSamples")
 	complete(cmd, "reason", reasons...)
 	registerSince(cmd, &since)
 	flags.IntVar(&o.Limit, "limit", 20, "number of decisions to list")
@@ -379,7 +386,7 @@ var reasons = []string{
 }
 
 func registerWatch(cmd *cobra.Command, watch *bool) {
-	cmd.Flags().BoolVarP(watch, "watch", "w", false, "after the list, print what is new or has changed, until you interrupt the command")
+	cmd.Flags().BoolVarP(watch, "watch", "w", false, "after listing, keep printing changes until you press Ctrl+C")
 }
 
 func checkWatch(cmd *cobra.Command, watch bool, form string) error {
@@ -394,15 +401,15 @@ func newExplain(do *Commands, console Console) *cobra.Command {
 	var namespace string
 	cmd := &cobra.Command{
 		Use:   "explain " + componentArgument,
-		Short: "Say how a component's floor was computed, step by step",
-		Long: `explain shows how the newest decision about a component was made: the forecast, the
-number of replicas that follows from it, and each limit in order. The command also computes the
-number again from these values, and says if the result differs from the record. -o wide adds the
-run and the forecasters.
+		Short: "Explain how a workload's floor was computed, step by step",
+		Long: `explain shows how a workload's floor (minReplicas) was computed: the forecast, the number of
+replicas that it needs, and each limit that was applied, in order. As a check, the command
+computes the floor again from the stored inputs, and tells you if the result differs. -o wide adds
+the run and the forecasting models.
 
 ` + aboutNames,
 		Example: `  selfscale explain cart
-  selfscale explain store/shop/cart -o wide`,
+  selfscale explain prod/shop/cart -o wide`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.check(cmd); err != nil {
 				return err
@@ -425,16 +432,17 @@ func newBalance(do *Commands, console Console) *cobra.Command {
 	var o BalanceOptions
 	cmd := &cobra.Command{
 		Use:   "balance [" + componentArgument + "]",
-		Short: "Show what self-scaling has changed, day by day",
-		Long: `balance compares each day with the same day under the autoscalers alone: the bad minutes
-and the replica-hours. The row Auto shows what has happened. The row
-Shadow shows what the floors would have done. With a component, the command also lists the worst
-times with bad minutes.
+		Short: "Show the daily savings, compared with your autoscalers alone",
+		Long: `balance compares each day with the same day under your autoscalers alone. It shows the bad minutes,
+in which the load is more than the Ready pods can serve, and the cost in replica-hours (one pod for
+one hour). Rows for mode Auto compare what really happened with a simulation of the autoscaler
+alone. Rows for mode Shadow show what the floors would have done. If you name a workload, the
+command also lists its worst periods of bad minutes.
 
 ` + aboutNames,
 		Example: `  selfscale balance
-  selfscale balance --namespace store
-  selfscale balance store/shop/cart`,
+  selfscale balance --namespace prod
+  selfscale balance prod/shop/cart`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if err := o.check(cmd); err != nil {
 				return err
@@ -458,11 +466,10 @@ func newDoctor(run Func[DoctorOptions], console Console) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check whether a cluster is ready for self-scaling, and explain each problem",
-		Long: `doctor checks whether the cluster of your kubeconfig has what self-scaling needs. Run
-it before and after the installation. It checks versions, the metrics API, Argo
-Workflows, credentials and schedules, lists the components, and says why some cannot
-be scaled. It only reads. The exit code is 78 if a problem keeps self-scaling from
-working.`,
+		Long: `doctor checks whether the cluster of your kubeconfig has what self-scaling needs. Run it before
+and after you install. It checks versions, the metrics API, Argo Workflows, credentials and
+schedules. It also lists the workloads, and says why any of them cannot be scaled. It changes
+nothing. The exit code is 78 if a problem keeps self-scaling from working.`,
 		Example: `  selfscale doctor --namespace self-scaling`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -474,8 +481,8 @@ working.`,
 	}
 	o.ClusterOptions.register(cmd)
 	flags := cmd.Flags()
-	flags.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", nil, "namespaces of the components (default: all)")
-	flags.StringVar(&o.Labels, "labels", "", "`presets` of labels that name a component, as in the chart's discovery.labels")
+	flags.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", nil, "namespaces in which to look for workloads (default: all)")
+	flags.StringVar(&o.Labels, "labels", "", "`presets` of the labels that name and group workloads, as in the Helm value discovery.labels")
 	flags.StringVar(&o.Secret, "secret", "", "Secret with the store's URL and credentials (default: self-scaling-s3)")
 	registerOutput(cmd, &o.Output, forms)
 	return cmd

@@ -20,8 +20,8 @@ func registerLoad(cmd *cobra.Command, t *schemas.Triggers, load *schemas.Setting
 	*load = emptySettings()
 	flags := cmd.Flags()
 	registerSettings(flags, load, flag)
-	flags.Float64Var(&t.Target, "load-target", 0, "target of the autoscaler for the column load of a file, for each pod (AverageValue)")
-	flags.Float64Var(&t.Queue, "queue-target", 0, "its target for the length of the queue that this load fills, for each pod")
+	flags.Float64Var(&t.Target, "load-target", 0, "the autoscaler's target per pod (AverageValue) for the metric in the file's load column")
+	flags.Float64Var(&t.Queue, "queue-target", 0, "the autoscaler's target per pod for the length of the queue that this load fills")
 	return func() error {
 		if !(min(t.Target, t.Queue) >= 0 && max(t.Target, t.Queue) <= schemas.MaxCustom) {
 			return usagef(cmd, "--load-target and --queue-target must be from 0 to %g, but are %v and %v", schemas.MaxCustom, t.Target, t.Queue)

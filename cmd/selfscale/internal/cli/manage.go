@@ -46,30 +46,35 @@ func newManage(do *Commands, console Console) *cobra.Command {
 	settings := emptySettings()
 	cmd := &cobra.Command{
 		Use:   "manage [namespace/]service[/component]",
-		Short: "Switch a service on or off, and change its settings",
-		Long: `manage changes the settings of a service or of one of its components. Settings that you
-do not name stay as they are. The modes are
+		Short: "Switch workloads on or off, and change their settings",
+		Long: `manage changes the ScalingPolicy of a service, which is a group of workloads, or the settings of
+one workload (a component) in it. Settings that you do not name stay as they are. The mode decides
+whether self-scaling sets the floor, which is the minReplicas of the workload's autoscaler:
 
-  Off     neither forecast nor decide, and give the floor back
-  Shadow  forecast and decide, but write nothing (the mode of a new service)
-  Auto    forecast, decide and write the floor to the autoscaler
+  Off     compute no floors, and restore the autoscaler's original settings
+  Shadow  compute and show floors, but leave the autoscaler alone (the default)
+  Auto    compute floors, and write them to the autoscaler
 
-A name is SERVICE, SERVICE/COMPONENT, NAMESPACE/WORKLOAD or NAMESPACE/SERVICE/COMPONENT.
-In its place, --all changes every service, and --selector those whose workloads or autoscalers
-have some labels. If only some components of a service match, only those are changed. What you
-set with manage takes precedence over the chart value defaults, until you --reset it.
+Name what to change as SERVICE, SERVICE/COMPONENT, NAMESPACE/WORKLOAD or
+NAMESPACE/SERVICE/COMPONENT. Instead of a name, use --all for every service, or --selector to
+choose workloads by their own or their autoscaler's labels. If only some workloads of a service
+match, only those are changed. What you set with manage takes precedence over the Helm value
+"defaults", until you remove it with --reset.
 
---announce adds a floor for a time in which you expect more load than usual. The pods are Ready
-at --start. Without --date or --day, it applies every day.
+--max, --cpu-percent and --memory-percent are only used to compute the floor. They do not change
+the maxReplicas or the targets of your own HPA.
 
---ignore marks a period, such as an incident or a load test, whose usage self-scaling must not
-learn from. It needs --from and --to.`,
-		Example: `  selfscale manage shop --namespace store --mode Auto
-  selfscale manage store/shop/cart --min 2 --max 40 --protection strict
-  selfscale manage store/shop/cart --tuning apply
+--announce schedules a floor for a time when you expect more load than usual. The pods are Ready
+at --start. Without --date or --day, the floor applies every day.
+
+--ignore marks a period that self-scaling must not learn from, such as an incident or a load test.
+It needs --from and --to.`,
+		Example: `  selfscale manage shop --namespace prod --mode Auto
+  selfscale manage prod/shop/cart --min 2 --max 40 --protection strict
+  selfscale manage prod/shop/cart --tuning apply
   selfscale manage shop --reset min,max
   selfscale manage --selector tier=web --mode Auto --dry-run
-  selfscale manage --all --namespace store --reset mode
+  selfscale manage --all --namespace prod --reset mode
   selfscale manage shop --announce "Black Friday" --date 2026-11-27 --time-zone Europe/Madrid --times 3
   selfscale manage shop --announce Match --day Friday --start 18:00 --end 23:00 --replicas 20
   selfscale manage shop --withdraw Match
@@ -119,7 +124,7 @@ learn from. It needs --from and --to.`,
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&mode, "mode", "", "Off, Shadow or Auto")
+	flags.StringVar(&mode, "mode", "", "mode to switch to: Off, Shadow or Auto")
 	complete(cmd, "mode", modes...)
 	registerSettings(flags, &settings, policyFlag)
 	complete(cmd, "protection", "economy", "balanced", "strict")
@@ -128,27 +133,27 @@ learn from. It needs --from and --to.`,
 			complete(cmd, policyFlag(s), strings.Split(values, ",")...)
 		}
 	}
-	flags.StringSliceVar(&reset, "reset", nil, "settings to remove, by the `names` of their flags. The value of the service or of the autoscaler then applies")
+	flags.StringSliceVar(&reset, "reset", nil, "`names` of the flags whose settings to remove, such as min,max; the inherited or default value then applies")
 	complete(cmd, "reset", resettable()...)
-	flags.StringVar(&announced.Name, "announce", "", "add an announced floor with this `name`, or replace it")
-	flags.StringVar(&announced.Date, "date", "", "its only `date`, such as 2026-11-27")
-	flags.StringSliceVar(&announced.Days, "day", nil, "its `days` of the week, such as Friday")
+	flags.StringVar(&announced.Name, "announce", "", "add a scheduled floor with this `name`, or replace it")
+	flags.StringVar(&announced.Date, "date", "", "with --announce: the only `date` on which the floor applies, such as 2026-11-27")
+	flags.StringSliceVar(&announced.Days, "day", nil, "with --announce: the `days` of the week on which the floor applies, such as Friday")
 	complete(cmd, "day", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday")
-	flags.StringVar(&announced.Start, "start", "", "the `time` when its pods are Ready (default 00:00)")
-	flags.StringVar(&announced.End, "end", "", "the `time` when it ends (default 00:00)")
-	flags.StringVar(&announced.TimeZone, "time-zone", "", "its time `zone`, such as Europe/Madrid (default UTC)")
+	flags.StringVar(&announced.Start, "start", "", "with --announce: the `time` of day at which the pods must be Ready (default 00:00)")
+	flags.StringVar(&announced.End, "end", "", "with --announce: the `time` of day at which the floor ends (default 00:00)")
+	flags.StringVar(&announced.TimeZone, "time-zone", "", "with --announce: the time `zone` of the date and times, such as Europe/Madrid (default UTC)")
 	completeBy(cmd, "time-zone", completeZones)
-	flags.Int32Var(&announced.MinReplicas, "replicas", 0, "the floor, in replicas")
-	flags.Int32Var(&announced.Times, "times", 0, "the floor, as a multiple of the forecast")
-	flags.StringVar(&o.Withdraw, "withdraw", "", "remove the announced floor with this `name`")
+	flags.Int32Var(&announced.MinReplicas, "replicas", 0, "with --announce: the floor, in replicas")
+	flags.Int32Var(&announced.Times, "times", 0, "with --announce: the floor, as a multiple of what the forecast needs")
+	flags.StringVar(&o.Withdraw, "withdraw", "", "remove the scheduled floor with this `name`")
 	flags.StringVar(&ignored.Name, "ignore", "", "add an ignored period with this `name`, or replace it")
-	flags.StringVar(&ignored.From, "from", "", "the `time` when it begins, such as 2026-03-17T10:00:00Z")
-	flags.StringVar(&ignored.To, "to", "", "the `time` when it ends, such as 2026-03-17T14:00:00+01:00")
+	flags.StringVar(&ignored.From, "from", "", "with --ignore: the `time` at which the period begins, such as 2026-03-17T10:00:00Z")
+	flags.StringVar(&ignored.To, "to", "", "with --ignore: the `time` at which the period ends, such as 2026-03-17T14:00:00+01:00")
 	flags.StringVar(&o.Unignore, "unignore", "", "remove the ignored period with this `name`")
 	registerSelector(cmd, &o.Selector)
-	flags.BoolVar(&o.All, "all", false, "every service that exists now, in all namespaces or in --namespace")
+	flags.BoolVar(&o.All, "all", false, "change every service that exists now, in all namespaces or in --namespace")
 	flags.BoolVar(&o.DryRun, "dry-run", false, "list what would be changed, and change nothing")
-	flags.StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the service (default: all, and that of the kubeconfig's context first)")
+	flags.StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the service (default: search all, and prefer that of the kubeconfig context)")
 	o.register(cmd, do)
 	completeNames(cmd, do, Components, &o.ServerOptions)
 	completeBy(cmd, "withdraw", func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {

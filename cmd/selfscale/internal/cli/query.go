@@ -53,14 +53,14 @@ type HistoryOptions struct {
 func (q *Query) register(cmd *cobra.Command, resource, namespace *string, do *Commands) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&q.Store, "store", "", "folder or URL of a store to read, instead of an installation")
-	flags.StringVar(resource, "resource", string(schemas.CPU), "cpu, memory, or custom: the metric that the autoscaler scales on")
+	flags.StringVar(&q.Store, "store", "", "folder or URL of a store to read directly, instead of asking an installation")
+	flags.StringVar(resource, "resource", string(schemas.CPU), "metric to show: cpu, memory, or custom for another metric that the autoscaler scales on")
 	registerNamespace(cmd, namespace)
 	registerOutput(cmd, &q.Output, queryForms)
 	q.registerServer(cmd, do)
 	complete(cmd, "resource", string(schemas.CPU), string(schemas.Memory), string(schemas.Custom))
 	completeNames(cmd, do, Components, &q.ServerOptions)
-	flags.StringVar(&q.Plot, "plot", "", "file for a chart of one component, .png or .svg")
+	flags.StringVar(&q.Plot, "plot", "", "draw one workload's chart into this .png or .svg file")
 }
 
 // queryForms are the forms of a [Query]'s answer.
@@ -117,15 +117,15 @@ func newForecast(do *Commands, console Console) *cobra.Command {
 	var resource, namespace string
 	cmd := &cobra.Command{
 		Use:   "forecast [" + componentArgument + "]",
-		Short: "Show the newest forecasts",
-		Long: `forecast prints the newest forecasts of an installation or of a store, as
-quantiles for each quarter of an hour of the next day, or draws them. REPLICAS is the number
-of pods that the forecast asks for, before any limit. Without a component, the command lists
-all components with the highest usage and the highest REPLICAS of the next day.
+		Short: "Show the latest forecasts",
+		Long: `forecast prints or draws the latest forecast for the next day, in steps of 15 minutes. A forecast
+is a range, given as quantiles: usage is expected to stay below the 0.9 quantile nine times in ten.
+REPLICAS is the number of pods that the forecast needs, before any limit is applied. If you name no
+workload, the command lists each one with its highest usage and REPLICAS of the next day.
 
 ` + aboutNames,
 		Example: `  selfscale forecast
-  selfscale forecast cart --namespace store
+  selfscale forecast cart --namespace prod
   selfscale forecast shop/cart --store result/store --level 0.5 --level 0.9
   selfscale forecast shop/cart --store result/store --plot cart.svg`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -151,15 +151,15 @@ func newHistory(do *Commands, console Console) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history [" + componentArgument + "]",
 		Short: "Show the measured usage",
-		Long: `history prints or draws the usage in an installation or in a store: the mean and the
-highest reading of each quarter of an hour. It leaves out what was not measured. With -o csv, it
-writes a file that report, replay and run read. Without a component, it lists all components with
-the time and the share that was measured.
+		Long: `history prints or draws the measured usage: the mean and the highest reading of every 15 minutes.
+Periods without measurements are left out. With -o csv, it writes a file that report, replay and
+run can read. If you name no workload, the command lists each one with the period that its history
+covers, and how much of that period was measured.
 
 ` + aboutNames,
 		Example: `  selfscale history
   selfscale history cart --since 24h
-  selfscale history store/shop/cart --from 2026-01-31T00:00:00Z --to 2026-02-07T00:00:00Z
+  selfscale history prod/shop/cart --from 2026-01-31T00:00:00Z --to 2026-02-07T00:00:00Z
   selfscale history shop/cart --store result/store --from 2026-01-31T00:00:00Z -o csv
   selfscale history shop/cart --store result/store --resource memory --plot cart.png`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -186,14 +186,14 @@ the time and the share that was measured.
 	}
 	o.register(cmd, &resource, &namespace, do)
 	registerSince(cmd, &since)
-	cmd.Flags().StringVar(&from, "from", "", "first instant, RFC 3339 (default: the oldest sample of a store, or a day before --to)")
-	cmd.Flags().StringVar(&to, "to", "", "end, RFC 3339 (default: the newest sample)")
+	cmd.Flags().StringVar(&from, "from", "", "start of the period, such as 2026-01-31T06:00:00Z (default: the oldest sample of a store, or a day before --to)")
+	cmd.Flags().StringVar(&to, "to", "", "end of the period, in the same format (default: the newest sample)")
 	return cmd
 }
 
 // registerSince adds the flag for the newest part of what there is.
 func registerSince(cmd *cobra.Command, since *string) {
-	cmd.Flags().StringVar(since, "since", "", "only the last `duration`, such as 90m, 24h or 7d")
+	cmd.Flags().StringVar(since, "since", "", "show only the last `duration`, such as 90m, 24h or 7d")
 	complete(cmd, "since", "1h", "6h", "24h", "7d", "30d")
 }
 

@@ -54,25 +54,25 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 	var all bool
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	registerPrometheus(flags, &o.Prometheus, "the one that is found in the cluster")
+	registerPrometheus(flags, &o.Prometheus, "search the cluster for one")
 	flags.StringVar(&o.Kubeconfig, "kubeconfig", "", "kubeconfig `file` of the cluster whose autoscalers are read")
-	flags.StringVar(&o.Context, "context", "", "context of the kubeconfig")
+	flags.StringVar(&o.Context, "context", "", "kubeconfig context to use")
 	flags.StringSliceVarP(&o.Namespaces, "namespace", "n", nil, "`namespaces` of the workloads (default: all)")
-	flags.BoolVarP(&all, "all-namespaces", "A", false, "all namespaces, which is the default")
-	flags.StringVarP(&o.Selector, "selector", "l", "", "`labels` of the HorizontalPodAutoscalers, such as team=shop")
-	flags.StringVar(&o.History, "history", "", "`file` with the usage, instead of a cluster's")
+	flags.BoolVarP(&all, "all-namespaces", "A", false, "read all namespaces, which is the default")
+	flags.StringVarP(&o.Selector, "selector", "l", "", "select HorizontalPodAutoscalers by their `labels`, such as team=shop")
+	flags.StringVar(&o.History, "history", "", "read the usage from this `file` instead of from Prometheus")
 	registerFile(flags, &o.File)
-	flags.StringVar(&o.HPA, "hpa", "", "`file` with your HPAs or ScaledObjects and, for patches, their workloads, in YAML or JSON; it replaces the autoscalers of a cluster or a store")
-	flags.StringVar(&o.Store, "store", "", "folder or URL of the store of an installation, to read the usage that it has measured")
-	flags.IntVar(&o.Days, "days", 14, "days of usage to read; the first week is only learned from")
-	flags.BoolVar(&o.Anew, "anew", false, "read all days again; the days that an earlier report has read are otherwise kept in the user's cache folder")
-	flags.Int32Var(&least, "min", 0, "minReplicas of the HPA of a file's components, or of a store's that have none (default: the fewest replicas in the file)")
-	flags.Int32Var(&most, "max", 0, "maxReplicas of that HPA (default: enough for every minute)")
-	flags.Int32Var(&cpuPercent, "cpu-percent", 0, "target CPU utilization of that HPA, in percent of the request (default 70)")
-	flags.DurationVar(&leadTime, "lead-time", 0, "time that their pods need from creation to Ready (default 2m)")
-	capacity := flags.Int32("peak-percent", 0, "capacity of a pod: the highest CPU usage at which it serves well, in percent of its request (default: from its HPA's target and its limit)")
+	flags.StringVar(&o.HPA, "hpa", "", "YAML or JSON `file` with your HPAs or ScaledObjects, to use instead of those in the cluster or store; include their workloads to get patches for them")
+	flags.StringVar(&o.Store, "store", "", "read the usage that an installation has measured from its store, at this folder or URL")
+	flags.IntVar(&o.Days, "days", 14, "days of usage to read; the first week is used only for learning")
+	flags.BoolVar(&o.Anew, "anew", false, "read all days again, instead of using those that an earlier report saved in your cache folder")
+	flags.Int32Var(&least, "min", 0, "minReplicas of the HPA to simulate for workloads from a file, or from a store that has no HPA for them (default: the fewest replicas in the file)")
+	flags.Int32Var(&most, "max", 0, "maxReplicas of the simulated HPA (default: enough for every minute)")
+	flags.Int32Var(&cpuPercent, "cpu-percent", 0, "target CPU utilization of the simulated HPA, in percent of the request (default 70)")
+	flags.DurationVar(&leadTime, "lead-time", 0, "time that a simulated pod needs from its creation until it is Ready (default 2m)")
+	capacity := flags.Int32("peak-percent", 0, "capacity of a pod: the highest CPU usage at which it serves well, in percent of its request (default: inferred from its HPA's target and its CPU limit)")
 	checkLoad := registerLoad(cmd, &o.Triggers, &o.Load, "load", "loadPerPod", "maxWait", "metricKind")
-	flags.Lookup("load").Usage += ", for the workloads that scale on a queue; it may have $namespace and $workload"
+	flags.Lookup("load").Usage += ", for the workloads that scale on a queue; it may contain $namespace and $workload"
 	registerCalendars(flags, &o.Calendars, &o.Zones)
 	return func() error {
 		server := o.Prometheus.Server
@@ -149,29 +149,31 @@ func newReport(run Func[ReportOptions], console Console) *cobra.Command {
 	var check func() error
 	cmd := &cobra.Command{
 		Use:   "report",
-		Short: "Show what self-scaling would have saved your own services",
-		Long: `report replays the last days of your own workloads minute by minute: with the
-HorizontalPodAutoscaler as it is, with the floors that self-scaling would have set
-under it, and with the changes that it recommends. It prints the number of bad minutes,
-and what the pods cost. It only reads. It needs no installation and changes nothing.
+		Short: "Show what self-scaling would have saved on your own workloads",
+		Long: `report simulates the last days of your own workloads minute by minute in three ways: with your
+HorizontalPodAutoscaler (HPA) as it is, with self-scaling raising the HPA's minReplicas (the
+floor), and with the recommended HPA settings as well. It needs no installation, and changes
+nothing in your cluster.
 
-The first week of the usage is only learned from. The floors of each later day come from
+For each way, it prints the bad minutes and the cost. In a bad minute, the load is more than the
+Ready pods can serve, or queued work waits too long. The cost is in replica-hours (one pod for one
+hour) unless you give prices.
+
+The first week of usage is used only for learning. The floors for each later day are computed from
 the week before it.
 
---write makes each patch from the object that it changes. With a file of usage, pass your
-autoscalers and their workloads with --hpa, such as the output of "helm template".
-
-A minute is bad if the Ready pods serve less than the demand, or if work waits too long.
-Without prices, the cost is in replica-hours: the hours of all pods together.
+--write saves the recommendations as ScalingPolicies and patches. A patch needs the object that it
+changes. So if the usage comes from a file, pass your autoscalers and their workloads with --hpa,
+for example the output of "helm template".
 
 ` + fileHelp,
-		Example: `  # the workloads of kubectl's cluster, with the usage that its Prometheus knows
+		Example: `  # all workloads in the current cluster, with usage from its Prometheus
   selfscale report
 
-  # with the Prometheus at a URL, and the namespace shop
+  # only the namespace shop, with usage from the Prometheus at this URL
   selfscale report --prometheus https://prometheus.example.org --namespace shop
 
-  # a page with charts to pass on, and the advice as files to review
+  # an HTML report to share, and the recommendations as files to review
   selfscale report --out report.html --write advice
 
   # from a file, with an HPA from 2 to 40 replicas at 60 % of the CPU request
@@ -211,19 +213,19 @@ Without prices, the cost is in replica-hours: the hours of all pods together.
 	check = o.register(cmd)
 	flags := cmd.Flags()
 	registerOutput(cmd, &o.Output, reportForms)
-	flags.StringVar(&o.Out, "out", "", "`file` for a page with charts, to open in a browser and to pass on, such as report.html")
-	flags.StringVar(&o.Write, "write", "", "`folder` for the recommendations as ScalingPolicies, and as patches for the HPAs and for the sizes of pods")
+	flags.StringVar(&o.Out, "out", "", "write an HTML report with charts to this `file`, such as report.html")
+	flags.StringVar(&o.Write, "write", "", "write the recommendations to this `folder`, as ScalingPolicies and as patches for HPAs and pod requests")
 	flags.Float64Var(&o.Prices.CoreHour, "price-core-hour", 0, "`price` of a CPU core for an hour, in any currency")
 	flags.Float64Var(&o.Prices.GiBHour, "price-gib-hour", 0, "`price` of a GiB of memory for an hour")
 	flags.Float64Var(&o.Prices.GPUHour, "price-gpu-hour", 0, "`price` of a GPU for an hour")
-	flags.Float64Var(&o.GPUs, "gpu-request", 0, "`number` of GPUs that a pod requests, if the source does not know it or the pod has a part of one")
+	flags.Float64Var(&o.GPUs, "gpu-request", 0, "`number` of GPUs that a pod requests, if the usage data does not include it or the pod uses a fraction of a GPU")
 	registerProtection(cmd, &o.Protection)
 	flags.Int32Var(&budget, "budget", 100*schemas.DefaultBudget, "the most that floors may add to the replica-hours of the HPA alone, in `percent`, as in a ScalingPolicy")
 	return cmd
 }
 
 func registerProtection(cmd *cobra.Command, protection *string) {
-	cmd.Flags().StringVar(protection, "protection", schemas.DefaultPolicy().Protection, "price of a bad minute: economy, balanced, strict or a number, as in a ScalingPolicy")
+	cmd.Flags().StringVar(protection, "protection", schemas.DefaultPolicy().Protection, "how much extra capacity to spend on avoiding a bad minute: economy, balanced, strict or a number from 1 to 9999, as in a ScalingPolicy")
 }
 
 func checkProtection(cmd *cobra.Command, protection string) error {

@@ -46,42 +46,41 @@ func newRun(run Func[RunOptions], console Console) *cobra.Command {
 	now := ""
 	cmd := &cobra.Command{
 		Use:   "run",
-		Short: "Turn your own usage into forecasts and a plan of floors for the next day",
-		Long: `run reads the usage of your components from a file, trains on it, and writes forecasts
-and a plan: the floor (minReplicas) of each component for the next 24 hours, in
-plan.csv. It neither needs nor changes a cluster.
+		Short: "Turn a usage file into forecasts and a plan of floors for the next day",
+		Long: `run reads the usage of your workloads from a file, trains on it, and writes forecasts and a plan.
+The plan, in plan.csv, has each workload's floor (minReplicas) for the next 24 hours. The command
+needs no cluster, and changes none.
 
---hpa names a file with your HPAs and ScaledObjects. The plan then has their bounds and
-targets, and for each change of a floor the command that patches the HPA. Run a command at
-its time, not before: a floor is right for its own hours only. The last one gives your own
-minReplicas back. An installation does all that by itself, with newer forecasts.
+With --hpa, the plan uses the bounds and targets of your HPAs and ScaledObjects, and includes a
+command that patches the HPA for each change of a floor. Run each command at its time and not
+before, because a floor is right only for its own hours. The last command restores your own
+minReplicas. An installation does all of this for you, with fresher forecasts.
 
 ` + fileHelp + `
 
-A component with too little history or without requests gets no floor, and the output says why.
+A workload with too little history or no resource requests gets no floor, and the output says why.
 
---calendar names holidays and events. Training leaves them out. They are forecast from
-their earlier occurrences, and a holiday without any is forecast like a weekend day.
-An event is a holiday if the path begins with holidays:, or if its category or the name
-of its calendar says so. --timezone is the time zone of the users, so that nine o'clock
-is the same in summer and in winter.
+--calendar lists holidays and events. They are left out of training, and are forecast from their
+earlier occurrences instead. A holiday that has not occurred before is forecast like a weekend day.
+An event counts as a holiday if the path begins with "holidays:", or if its category or the name of
+its calendar says so. Set --timezone to your users' time zone, so that a peak at 09:00 is still
+expected at 09:00 after a change to or from daylight saving time.
 
-If the file is not valid, the command writes nothing, names the row in one line, and
-exits with code 65.`,
+If the file is invalid, the command names the row, writes nothing, and exits with code 65.`,
 		Example: `  selfscale run --history usage.csv --out result
 
-  # the bounds and targets of your own HPAs, and patches for them
+  # use the bounds and targets of your own HPAs, and get patches for them
   kubectl get hpa -A -o yaml > hpa.yaml
   selfscale run --history usage.csv --out result --hpa hpa.yaml
 
-  # bounds and targets as in 'kubectl autoscale'
+  # give bounds and targets as in 'kubectl autoscale'
   selfscale run --history usage.parquet --out result --min 2 --max 40 --cpu-percent 60
 
-  # holidays and sales are not learned from, and days are those in Madrid
+  # leave holidays and sales out of training, and use Madrid's local time
   selfscale run --history usage.csv --out result --timezone Europe/Madrid \
     --calendar holidays:spain.ics --calendar shop=sales.ics
 
-  # the decisions of the original formula
+  # compute floors with the formula of the original aerOS self-scaling
   selfscale run --history usage.csv --out result --profile classic`,
 		Args: noArgs,
 	}
@@ -95,9 +94,9 @@ exits with code 65.`,
 	registerSettings(flags, &settings, runFlag)
 	flags.Lookup("memory-percent").DefValue = "0" // without it, memory plays no part
 	checkLoad := registerLoad(cmd, &o.Triggers, &o.Load, "loadPerPod", "metricKind")
-	flags.StringVar(&o.Profile, "profile", "default", "profile: default, classic or a YAML file")
+	flags.StringVar(&o.Profile, "profile", "default", "set of plugins that computes the floors: default, classic or a YAML file")
 	registerCalendars(flags, &o.Calendars, &o.Zones)
-	flags.StringVar(&now, "now", "", "instant to decide for, RFC 3339 (default: the end of the history)")
+	flags.StringVar(&now, "now", "", "time at which the plan starts, such as 2026-01-31T06:00:00Z (default: the end of the history)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		for _, required := range []struct{ flag, value, what string }{{"history", o.History, "file"}, {"out", o.Out, "folder"}, {"profile", o.Profile, "profile"}} {
 			if required.value == "" {
@@ -167,8 +166,8 @@ func checkSettings(cmd *cobra.Command, s *schemas.Settings, flag func(schemas.Se
 // registerCalendars adds the flags for calendars and time zones, in the form of package
 // forecast/calendar.
 func registerCalendars(flags *pflag.FlagSet, calendars, zones *[]string) {
-	flags.StringArrayVar(calendars, "calendar", nil, "iCalendar `file`, or folder of such, in the form [SERVICE=][holidays:|events:]PATH; may be given several times")
-	flags.StringArrayVar(zones, "timezone", nil, "time `zone` of the users, in the form [SERVICE=]ZONE; may be given several times; --file-timezone replaces the default (default UTC)")
+	flags.StringArrayVar(calendars, "calendar", nil, "iCalendar `file` with holidays or events, or a folder of such files, as [SERVICE=][holidays:|events:]PATH; can be repeated")
+	flags.StringArrayVar(zones, "timezone", nil, "time `zone` of your users, as [SERVICE=]ZONE; can be repeated; --file-timezone replaces the default (default UTC)")
 }
 
 // withFileZone adds the time zone of a file, which may be nil, to those of --timezone if they have none

@@ -6,7 +6,7 @@ import (
 )
 
 func registerSelector(cmd *cobra.Command, selector *string) {
-	cmd.Flags().StringVarP(selector, "selector", "l", "", "`labels` of the workloads or of their autoscalers, such as tier=web,team!=payments")
+	cmd.Flags().StringVarP(selector, "selector", "l", "", "select workloads by their own or their autoscaler's `labels`, such as tier=web,team!=payments")
 }
 
 // checkSelector also refuses an empty selector, which an unset variable of a shell would make, and which would match everything.

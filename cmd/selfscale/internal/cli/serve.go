@@ -60,7 +60,7 @@ type ClusterOptions struct{ Kubeconfig, Context, Namespace string }
 func (o *ClusterOptions) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&o.Kubeconfig, "kubeconfig", "", "kubeconfig `file` of the cluster")
-	flags.StringVar(&o.Context, "context", "", "context of the kubeconfig")
+	flags.StringVar(&o.Context, "context", "", "kubeconfig context to use")
 	flags.StringVarP(&o.Namespace, "namespace", "n", "", "namespace that self-scaling is installed in")
 }
 
@@ -80,22 +80,22 @@ func newServe(run Func[ServeOptions], console Console) *cobra.Command {
 	var o ServeOptions
 	cmd := &cobra.Command{
 		Use:   "serve",
-		Short: "Run everything in one process, with API and web page",
-		Long: `serve runs the pipelines, the controller, the REST interface and the web page in
-one process, with a store in a folder. It needs neither Argo nor S3.
+		Short: "Run everything in one process, with the REST API and web UI",
+		Long: `serve runs the pipelines, the controller, the REST API and the web UI in one process, and keeps
+its data in a folder. It needs neither Argo Workflows nor S3.
 
-With --demo, it simulates a cluster: sixteen workloads with real usage, and a clock that
-runs fast. Otherwise it works on the cluster of the pod that it runs in or, outside of a
-cluster, on that of your kubeconfig. It measures usage every minute, decides every quarter
-of an hour and trains every night. A new component is in mode Shadow, so that nothing is
-scaled before you switch it to Auto.
+With --demo, it simulates a cluster of sixteen workloads with real usage, on a fast clock.
+Otherwise it manages the cluster that it runs in or, outside a cluster, that of your kubeconfig.
+It measures usage every minute, computes floors (minReplicas) every 15 minutes, and trains every
+night. By default, a new workload is in mode Shadow, so its autoscaler does not change until you
+switch it to Auto.
 
-If OTEL_EXPORTER_OTLP_ENDPOINT is set, requests and the runs that they start are traced by
-OpenTelemetry.`,
-		Example: `  # see it alive at http://127.0.0.1:8080/
+If OTEL_EXPORTER_OTLP_ENDPOINT is set, OpenTelemetry traces API requests and the runs that they
+start.`,
+		Example: `  # open the web UI of a simulated cluster at http://127.0.0.1:8080/
   selfscale serve --demo
 
-  # look after the cluster of your kubeconfig
+  # manage the cluster of your kubeconfig
   selfscale serve --data /var/lib/self-scaling`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -107,32 +107,32 @@ OpenTelemetry.`,
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.BoolVar(&o.Demo, "demo", false, "simulate the cluster")
-	flags.Float64Var(&o.Speed, "speed", 300, "speed of the clock of --demo; 300 is 5 minutes a second")
+	flags.BoolVar(&o.Demo, "demo", false, "simulate a cluster instead of using a real one")
+	flags.Float64Var(&o.Speed, "speed", 300, "how many times faster than real time --demo runs; 300 is 5 minutes a second")
 	flags.StringVar(&o.Data, "data", "", "folder for all data, or URL of a store; --demo takes a folder only, and keeps no data without one")
-	flags.StringVar(&o.Retention, "retention", "", "how long data is kept: `YAML` with the keys of the chart's retention, such as '{decisions: 2160h}'")
-	flags.StringVar(&o.Listen, "listen", "127.0.0.1:8080", "`address` of the API and the page")
-	flags.StringSliceVar(&o.AllowedHosts, "allowed-hosts", nil, "host `names` that the API and the page answer to, which keeps other web sites out of a server without access control (default: localhost for such a server on a loopback address, otherwise all)")
-	flags.StringVar(&o.MetricsListen, "metrics-listen", "", "`address` of the Prometheus metrics (default: none)")
-	flags.StringVar(&o.KEDAListen, "keda-listen", "", "`address` for external triggers of KEDA, which need no token (default: none)")
-	flags.StringVar(&o.Auth, "auth", "", "access control: none, or kubernetes, which asks for a token and permissions of the cluster (default: none on a loopback address, kubernetes on others)")
-	flags.StringVar(&o.Audience, "audience", "", "`audience` of the tokens (default: the API server, or self-scaling)")
+	flags.StringVar(&o.Retention, "retention", "", "how long data is kept: `YAML` with the keys of the Helm value retention, such as '{decisions: 2160h}'")
+	flags.StringVar(&o.Listen, "listen", "127.0.0.1:8080", "`address` on which to serve the REST API and the web UI")
+	flags.StringSliceVar(&o.AllowedHosts, "allowed-hosts", nil, "host `names` that the REST API and the web UI answer to, which keeps other web sites out of a server without access control (default: localhost for such a server on a loopback address, otherwise all)")
+	flags.StringVar(&o.MetricsListen, "metrics-listen", "", "`address` on which to serve Prometheus metrics (default: none)")
+	flags.StringVar(&o.KEDAListen, "keda-listen", "", "`address` on which to serve KEDA's external triggers, without authentication (default: none)")
+	flags.StringVar(&o.Auth, "auth", "", "access control: none, or kubernetes, which requires a token and checks its RBAC permissions (default: none on a loopback address, kubernetes on others)")
+	flags.StringVar(&o.Audience, "audience", "", "`audience` that tokens must have (default: the API server, or self-scaling)")
 	var page flag.FlagSet
 	o.Page.Register(&page)
 	flags.AddGoFlagSet(&page)
 	o.register(cmd)
-	flags.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", nil, "namespaces of the components (default: all)")
-	flags.StringVar(&o.Labels, "labels", "", "`presets` of labels that name a component: aeros, assist-iot, aeros-orchestrator, recommended, or pairs service-key=component-key (default: all presets)")
-	flags.StringVar(&o.Defaults, "defaults", "", "the chart value defaults as `JSON` or YAML: settings for the workloads that each entry selects")
-	flags.StringVar(&o.PolicySuffix, "policy-suffix", "", "`text` at the end of the name of each ScalingPolicy that is created for a new service, such as -found")
-	flags.BoolVar(&o.ReadOnly, "read-only", false, "write to no autoscaler; mode Auto works like Shadow")
-	flags.StringVar(&o.Webhook, "webhook", "", "`name` of the chart's MutatingWebhookConfiguration, which is then served (default: none)")
-	flags.IntVar(&o.WebhookPort, "webhook-port", admission.DefaultPort, "`port` of that webhook")
+	flags.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", nil, "namespaces in which to look for workloads (default: all)")
+	flags.StringVar(&o.Labels, "labels", "", "`presets` of the labels that name and group workloads: aeros, assist-iot, aeros-orchestrator, recommended, or pairs service-key=component-key (default: all presets)")
+	flags.StringVar(&o.Defaults, "defaults", "", "default settings for groups of workloads, as `JSON` or YAML in the format of the Helm value defaults")
+	flags.StringVar(&o.PolicySuffix, "policy-suffix", "", "`text` to append to the name of each ScalingPolicy that self-scaling creates, such as -found")
+	flags.BoolVar(&o.ReadOnly, "read-only", false, "never change an autoscaler; mode Auto works like Shadow")
+	flags.StringVar(&o.Webhook, "webhook", "", "serve the admission webhook of the chart's MutatingWebhookConfiguration with this `name` (default: none)")
+	flags.IntVar(&o.WebhookPort, "webhook-port", admission.DefaultPort, "`port` of the admission webhook")
 	registerPrometheus(flags, &o.Prometheus, "the metrics API")
-	flags.Var(&o.LoadMetrics, "load-metric", "`PATTERN` of the metrics that the load of a policy may read in its own namespace, such as vllm:*, or NAMESPACE/METRIC for all their series; may be given several times")
-	flags.DurationVar(&o.Backfill, "backfill", 0, "length of the history that the first run reads from Prometheus, such as 336h")
+	flags.Var(&o.LoadMetrics, "load-metric", "`PATTERN` of the metrics that a policy's load query may read in its own namespace, such as vllm:*, or NAMESPACE/METRIC to let that namespace read all series of a metric; can be repeated")
+	flags.DurationVar(&o.Backfill, "backfill", 0, "how much history the first run reads from Prometheus, such as 336h for 14 days")
 	registerCalendars(flags, &o.Calendars, &o.Zones)
-	flags.StringVar(&o.LogFormat, "log-format", TextOutput, "form of the log on standard error: text or json")
+	flags.StringVar(&o.LogFormat, "log-format", TextOutput, "format of the log on standard error: text or json")
 	return cmd
 }
 
