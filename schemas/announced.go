@@ -13,14 +13,14 @@ import (
 //
 // +kubebuilder:object:generate=true
 type Announced struct {
-	Name        string   `json:"name" minLength:"1" maxLength:"63" doc:"The reason for the floor, such as Friday evening."`
-	Days        []string `json:"days,omitempty" enum:"Monday,Tuesday,Wednesday,Thursday,Friday,Saturday,Sunday" doc:"The days of the week on which it begins. The default is every day."`
-	Date        string   `json:"date,omitempty" pattern:"^[0-9]{4}-[0-9]{2}-[0-9]{2}$" doc:"The only date on which it begins, such as 2026-11-27."`
-	Start       string   `json:"start,omitempty" pattern:"^([01][0-9]|2[0-3]):[0-5][0-9]$" doc:"The time of day at which the replicas are ready, such as 18:00. The default is 00:00."`
-	End         string   `json:"end,omitempty" pattern:"^([01][0-9]|2[0-3]):[0-5][0-9]$" doc:"The time of day at which it ends. If that is not after start, it ends on the next day. The default is 00:00."`
-	TimeZone    string   `json:"timeZone,omitempty" maxLength:"64" doc:"The time zone of the IANA database, such as Europe/Madrid. The default is UTC."`
-	MinReplicas int32    `json:"minReplicas,omitempty" minimum:"1" maximum:"100000" doc:"The least number of replicas."`
-	Times       int32    `json:"times,omitempty" minimum:"2" maximum:"100" doc:"The multiple of the usual, which is what the forecast asks for."`
+	Name        string   `json:"name" minLength:"1" maxLength:"63" doc:"A name that says what the floor is for, such as Friday evening."`
+	Days        []string `json:"days,omitempty" enum:"Monday,Tuesday,Wednesday,Thursday,Friday,Saturday,Sunday" doc:"The days of the week on which the floor begins. The default is every day."`
+	Date        string   `json:"date,omitempty" pattern:"^[0-9]{4}-[0-9]{2}-[0-9]{2}$" doc:"The only date on which the floor begins, such as 2026-11-27."`
+	Start       string   `json:"start,omitempty" pattern:"^([01][0-9]|2[0-3]):[0-5][0-9]$" doc:"The time of day at which the pods must be Ready, such as 18:00. The default is 00:00."`
+	End         string   `json:"end,omitempty" pattern:"^([01][0-9]|2[0-3]):[0-5][0-9]$" doc:"The time of day at which the floor ends. If that is not after start, it ends on the next day. The default is 00:00."`
+	TimeZone    string   `json:"timeZone,omitempty" maxLength:"64" doc:"The IANA time zone of date, days, start and end, such as Europe/Madrid. The default is UTC."`
+	MinReplicas int32    `json:"minReplicas,omitempty" minimum:"1" maximum:"100000" doc:"The floor, in replicas. Set either this or times."`
+	Times       int32    `json:"times,omitempty" minimum:"2" maximum:"100" doc:"The floor, as a multiple of what the forecast needs. For example, 3 prepares for three times the usual load. Set either this or minReplicas."`
 }
 
 // Announcements are the floors that are announced for a component. The highest of those at

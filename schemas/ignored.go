@@ -12,9 +12,9 @@ import (
 //
 // +kubebuilder:object:generate=true
 type IgnoredPeriod struct {
-	Name string `json:"name" minLength:"1" maxLength:"63" doc:"What happened, such as load test."`
+	Name string `json:"name" minLength:"1" maxLength:"63" doc:"A name that says what happened, such as load test."`
 	From string `json:"from" maxLength:"35" pattern:"^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$" doc:"The start of the period with its time zone, such as 2026-03-17T10:00:00Z or 2026-03-17T11:00:00+01:00."`
-	To   string `json:"to" maxLength:"35" pattern:"^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$" doc:"The end of the period, in the same form."`
+	To   string `json:"to" maxLength:"35" pattern:"^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$" doc:"The end of the period, in the same format as from."`
 }
 
 // IgnoredPeriods are the periods that are ignored of a component.

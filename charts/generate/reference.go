@@ -126,7 +126,8 @@ func policyPage() ([]byte, error) {
 
 This page is generated from the CustomResourceDefinition. ` + "`kubectl explain scalingpolicy.spec`" + ` shows the same.
 
-A ScalingPolicy holds the settings of one service. self-scaling creates one for each service that it finds.
+A ScalingPolicy holds the settings of one service, which is a group of workloads. self-scaling creates one for each service that it finds.
+The *floor* is the minReplicas that self-scaling sets on a workload's autoscaler.
 
 ` + "```yaml" + `
 apiVersion: self-scaling.github.io/v1alpha1
@@ -142,7 +143,7 @@ spec:
     protection: strict
 ` + "```" + `
 
-The settings beside ` + "`service`" + ` apply to all components of the service. Those of an entry of ` + "`components`" + ` apply to that component.
+The settings beside ` + "`service`" + ` apply to all workloads of the group. An entry of ` + "`components`" + ` overrides them for one workload.
 
 `)
 	settings := at(spec, "properties")

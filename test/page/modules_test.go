@@ -27,7 +27,7 @@ func TestWords(t *testing.T) {
 		want             any
 	}{
 		{"the modes, from the table of settings", `w.modes`, map[string]string{
-			"Off": "It neither forecasts nor decides.", "Shadow": "It forecasts and decides, but writes nothing.", "Auto": "It also writes the floor."}},
+			"Off": "It computes no floors.", "Shadow": "It computes and shows floors, but leaves the autoscaler alone.", "Auto": "It writes each floor to the autoscaler's minReplicas."}},
 		{"half a core", `f.cores(0.5)`, "500m"},
 		{"no usage is not unknown", `f.cores(0)`, "0"},
 		{"unknown is not no usage", `f.cores(null)`, "–"},

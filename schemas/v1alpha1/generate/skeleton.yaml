@@ -21,17 +21,17 @@ spec:
     additionalPrinterColumns:
     - {name: Service, type: string, jsonPath: .spec.service}
     - {name: Mode, type: string, jsonPath: .status.mode}
-    - {name: Floors, type: string, jsonPath: .status.summary, description: 'number of components that have a floor, and number of components'}
+    - {name: Floors, type: string, jsonPath: .status.summary, description: 'workloads that have a floor, out of all workloads of the policy'}
     - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
     - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
     - {name: Forecast, type: date, jsonPath: .status.lastForecast}
-    - {name: Announced, type: string, jsonPath: .status.nextFloor, description: the next floor that is announced}
+    - {name: Announced, type: string, jsonPath: .status.nextFloor, description: the next scheduled floor}
     - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
-    - {name: Replicas, type: string, jsonPath: .status.replicas, priority: 1, description: the floor of each component}
+    - {name: Replicas, type: string, jsonPath: .status.replicas, priority: 1, description: the floor of each workload}
     - {name: Note, type: string, jsonPath: .status.note, description: what overrides the mode}
     schema:
       openAPIV3Schema:
-        description: What self-scaling may do for the components of one service, and what it does.
+        description: A ScalingPolicy holds the settings and the status of one group of workloads. self-scaling forecasts each workload's load, and raises the minReplicas of its autoscaler before the load arrives. That value is called the floor.
         type: object
         required: [spec]
         properties:
@@ -39,7 +39,7 @@ spec:
           kind: {type: string}
           metadata: {type: object}
           spec:
-            description: The settings of the operator. Those beside the service apply to all of its components.
+            description: Your settings. Those at this level apply to all workloads of the group, unless an entry of components overrides them.
             type: object
             required: [service]
             x-kubernetes-validations:
@@ -47,7 +47,7 @@ spec:
               message: minReplicas must not be above maxReplicas
             properties:
               service:
-                description: The value of the label that names the service.
+                description: The name of the group of workloads, which is not a Kubernetes Service. It comes from a label such as app.kubernetes.io/part-of, or is the workload's own name if there is no such label. It cannot be changed.
                 type: string
                 minLength: 1
                 maxLength: 63
@@ -57,7 +57,7 @@ spec:
                   message: service cannot be changed
               # settings
               components:
-                description: Settings of single components. They override those of the service.
+                description: Settings for individual workloads. They override those of the group.
                 type: array
                 maxItems: 200
                 x-kubernetes-list-type: map
@@ -70,26 +70,26 @@ spec:
                     message: minReplicas must not be above maxReplicas
                   properties:
                     name:
-                      description: The value of the label that names the component.
+                      description: The name of the workload within its group, as status.components lists it. It comes from a label such as app.kubernetes.io/component, or is the workload's own name if there is no such label.
                       type: string
                       minLength: 1
                       maxLength: 63
                       pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                     # settings
           status:
-            description: The state of the service and of its components.
+            description: The current state of the group and of each of its workloads.
             type: object
             properties:
               observedGeneration: {type: integer, format: int64}
               mode: {type: string, enum: ["Off", "Shadow", "Auto"]}
               lastForecast: {type: string, format: date-time}
-              movesFloors: {type: boolean, description: Whether the controller changes floors between two runs.}
-              summary: {type: string, description: 'The number of components that have a floor, and the number of components, such as 2/3.'}
-              replicas: {type: string, description: 'The floor of each component, such as web=5 db=1.'}
-              nextFloor: {type: string, description: 'The next floor that is announced for any component, such as 20 at Fri 18:00.'}
-              note: {type: string, description: 'What overrides the mode: a pause, another policy, or components in mode Auto.'}
+              movesFloors: {type: boolean, description: Whether the controller also changes floors between pipeline runs.}
+              summary: {type: string, description: 'How many of the workloads have a floor, such as 2/3 for two of three.'}
+              replicas: {type: string, description: 'The floor of each workload in replicas, such as web=5 db=1.'}
+              nextFloor: {type: string, description: 'The next scheduled floor of any workload in replicas, such as 20 at Fri 18:00.'}
+              note: {type: string, description: 'What overrides the mode: a pause, another policy, or individual workloads in mode Auto.'}
               names:
-                description: The workload that has, or had, the name of each component. No other workload gets its history.
+                description: The workload that each component name belongs to, or belonged to. This keeps another workload from inheriting its history.
                 type: array
                 items:
                   type: object
@@ -97,7 +97,7 @@ spec:
                   properties:
                     name: {type: string}
                     target: {type: string, description: 'The workload, such as Deployment/web.'}
-                    instance: {type: string, description: Its label app.kubernetes.io/instance.}
+                    instance: {type: string, description: The value of its label app.kubernetes.io/instance.}
               conditions:
                 type: array
                 x-kubernetes-list-type: map
@@ -124,17 +124,17 @@ spec:
                     mode: {type: string, enum: ["Off", "Shadow", "Auto"]}
                     target: {type: string, description: 'The workload, such as Deployment/web.'}
                     floor: {type: integer, format: int32, description: 'The minReplicas that the autoscaler has or, in mode Shadow, would have.'}
-                    applied: {type: boolean, description: Whether the floor is in force.}
-                    expires: {type: string, format: date-time}
+                    applied: {type: boolean, description: Whether the floor is set on the autoscaler.}
+                    expires: {type: string, format: date-time, description: 'When your own minReplicas is restored, unless a run renews the floor.'}
                     reason: {type: string, description: 'The reason for the floor, as one word such as FloorRaised.'}
                     message: {type: string}
-                    liveMessage: {type: string, description: 'The reading that asks for the floor, if that is a live floor in mode Shadow.'}
-                    warning: {type: string, description: 'Present if the forecast of the next day needs more than maxReplicas.'}
+                    liveMessage: {type: string, description: 'In mode Shadow, the measured usage that a real-time floor was computed from.'}
+                    warning: {type: string, description: 'Present if the next day needs more pods than maxReplicas allows.'}
                     budget: {type: string, description: 'Present while the budget limits the floors. It says what a larger budget would buy.'}
-                    readyForAuto: {type: boolean, description: 'True if the results of mode Shadow justify mode Auto.'}
+                    readyForAuto: {type: boolean, description: 'True if the results in mode Shadow justify switching to Auto.'}
                     promotion: {type: string, description: 'In mode Shadow, the evidence for mode Auto, or what is missing.'}
-                    advice: {type: string, description: 'Another target of the autoscaler that would be better, as a replay of the last week shows.'}
-                    nextFloor: {type: string, description: 'The next floor that is announced, such as 20 at Fri 18:00.'}
+                    advice: {type: string, description: 'Recommended settings for the autoscaler, from a simulation of the last week.'}
+                    nextFloor: {type: string, description: 'The next scheduled floor in replicas, such as 20 at Fri 18:00.'}
                     lastForecast: {type: string, format: date-time}
                     accuracy:
                       description: >-

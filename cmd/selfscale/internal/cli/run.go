@@ -138,7 +138,7 @@ func registerSettings(flags *pflag.FlagSet, s *schemas.Settings, flag func(schem
 		if setting.Tag.Get("enum") == "" { // else, the next sentences explain the values
 			usage, _, _ = strings.Cut(usage, ". ")
 		}
-		usage = strings.NewReplacer("Whether ", "whether ", "Who ", "who ").Replace(strings.TrimPrefix(usage, "The "))
+		usage = strings.NewReplacer("Whether ", "whether ", "Who ", "who ", "How ", "how ").Replace(strings.TrimPrefix(usage, "The "))
 		switch value := reflect.ValueOf(s).Elem().Field(i).Interface().(type) {
 		case *int32:
 			flags.Int32Var(value, name, *value, usage)
