@@ -106,7 +106,7 @@ func TestTheFirstRunFetchesThePast(t *testing.T) {
 	if run, _ := w.runs.Get(t.Context(), "full-first-2026-03-16"); run.Parameters["backfill"] != "672h0m0s" {
 		t.Errorf("backfill is %q", run.Parameters["backfill"])
 	}
-	same(t, "notices", []string{"RunSubmitted run full-first-2026-03-16 of the pipeline full was started: next to nothing is measured yet, and the past can be asked for"}, w.told())
+	same(t, "notices", []string{"RunSubmitted run full-first-2026-03-16 of the pipeline full was started: almost no usage is stored yet, and earlier usage can be read"}, w.told())
 	w.collect(28, "web")
 	w.train()
 	w.runs.finish("full", workflows.Succeeded)
@@ -180,7 +180,7 @@ func TestWhatIsSwitchedOnIsDecidedAboutSoon(t *testing.T) {
 	w.turn("runs", "components", "runs")
 	want := []string{"infer-mode-2026-03-16T120004Z"}
 	same(t, "runs once two are in mode Auto", want, w.runs.ids())
-	same(t, "notices", []string{"RunSubmitted run infer-mode-2026-03-16T120004Z of the pipeline infer was started: 2 components were switched on or changed, or lost the floor, such as default/shop/a"}, w.told())
+	same(t, "notices", []string{"RunSubmitted run infer-mode-2026-03-16T120004Z of the pipeline infer was started: 2 workloads were switched on, changed or left without a floor, such as default/shop/a"}, w.told())
 
 	// While that run goes on, it may have read the policies already.
 	w.clock.Step(time.Second)
@@ -523,9 +523,9 @@ func TestFloorsAreTakenBack(t *testing.T) {
 	w.turn("guard")
 	same(t, "floors after they expired", "", w.cluster.floors())
 	same(t, "notices", []string{
-		"FloorReleased off: the floor is given back: the component is gone, not in mode Auto, or scaled by somebody else",
-		"FloorExpired auto: the floor has expired, because no run renewed it: the operator's own number holds",
-		"FloorExpired unknown: the floor has expired, because no run renewed it: the operator's own number holds",
+		"FloorReleased off: restored your own minReplicas, because the workload is gone, paused, not in mode Auto, or scaled by something else",
+		"FloorExpired auto: restored your own minReplicas, because the floor expired before a run renewed it",
+		"FloorExpired unknown: restored your own minReplicas, because the floor expired before a run renewed it",
 	}, w.told())
 }
 
@@ -610,7 +610,7 @@ func TestTheGuardFollowsChanges(t *testing.T) {
 	await(t, "every task to wait again", func() bool { return w.clock.Waiters() == 6 })
 	cancel()
 	<-done
-	same(t, "notices", []string{"FloorRestored web: the floor is in force again, after somebody had set the autoscaler's own number"}, w.told())
+	same(t, "notices", []string{"FloorRestored web: wrote the floor again, because something had reset the autoscaler's minReplicas"}, w.told())
 }
 
 // The guard does not wait for the minute if the time of a floor comes before.

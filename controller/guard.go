@@ -27,9 +27,9 @@ func (c *Controller) guard(ctx context.Context, now time.Time) (next time.Time, 
 		warning                bool
 		ids                    []schemas.ComponentID
 	}{
-		{"expired", "FloorExpired", "the floor has expired, because no run renewed it: the operator's own number holds", true, reconciled.Expired},
-		{"unmanaged", "FloorReleased", "the floor is given back: the component is gone, not in mode Auto, or scaled by somebody else", false, reconciled.Released},
-		{"yielded", "AutoscalerYielded", "our autoscaler made room for the user's", false, reconciled.Replaced},
+		{"expired", "FloorExpired", "restored your own minReplicas, because the floor expired before a run renewed it", true, reconciled.Expired},
+		{"unmanaged", "FloorReleased", "restored your own minReplicas, because the workload is gone, paused, not in mode Auto, or scaled by something else", false, reconciled.Released},
+		{"yielded", "AutoscalerYielded", "deleted the HPA that self-scaling had created, because you have created your own autoscaler", false, reconciled.Replaced},
 	} {
 		c.metrics.released(x.cause, len(x.ids))
 		for _, id := range x.ids {
@@ -39,7 +39,7 @@ func (c *Controller) guard(ctx context.Context, now time.Time) (next time.Time, 
 	}
 	for _, id := range reconciled.Restored {
 		c.config.Logger.Info("floor written again", "component", id.String())
-		c.config.Notify(Notice{id.Namespace, id.Service, false, "FloorRestored", id.Component + ": the floor is in force again, after somebody had set the autoscaler's own number"})
+		c.config.Notify(Notice{id.Namespace, id.Service, false, "FloorRestored", id.Component + ": wrote the floor again, because something had reset the autoscaler's minReplicas"})
 	}
 	c.metrics.floorMoves.Add(float64(reconciled.Moved))
 	if reconciled.Moved+len(reconciled.Expired)+len(reconciled.Released)+len(reconciled.Replaced)+len(reconciled.Untuned)+len(reconciled.Restored)+len(reconciled.Contested) > 0 {

@@ -101,7 +101,7 @@ func (s *shop) ready() string {
 	return fmt.Sprint(c.Status, " ", c.Reason, ": ", c.Message)
 }
 
-const scaled = "True Scaled: every component in mode Auto is carried out"
+const scaled = "True Scaled: every workload in mode Auto has its floor, or needs none"
 
 func TestTheControllerWritesWhatARunCouldNot(t *testing.T) {
 	s := newShop(t)
@@ -171,7 +171,7 @@ func TestAPolicyIsReadyOnlyWhileItsFloorsHold(t *testing.T) {
 		"it was written, and is gone": {func(*schemas.Decision) {}, scaled, short + "the controller's log says why it cannot write it"},
 		"the mode was Shadow": {
 			func(d *schemas.Decision) { d.Policy.Mode, d.Applied = schemas.Shadow, false },
-			short + "no run has decided since the mode became Auto", short + "no run has decided since the mode became Auto",
+			short + "no run has computed a floor since the mode became Auto", short + "no run has computed a floor since the mode became Auto",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

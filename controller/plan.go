@@ -154,9 +154,9 @@ type demand struct{ trigger, why string }
 func demanded(learnable []schemas.ComponentID, drift accuracy.Drift) *demand {
 	switch {
 	case len(learnable) > 0:
-		return &demand{byHistory, plural(len(learnable), "component has", "components have") + " history enough to learn from that no model has seen, such as " + learnable[0].String()}
+		return &demand{byHistory, plural(len(learnable), "workload has", "workloads have") + " enough history that no model has been trained on, such as " + learnable[0].String()}
 	case len(drift.Drifting) > 0 && float64(len(drift.Drifting)) >= driftShare*float64(drift.Judged):
-		return &demand{byDrift, "forecasts of " + plural(len(drift.Drifting), "component are", "components are") + " worse than the same time of the day before, such as of " + drift.Drifting[0].String()}
+		return &demand{byDrift, "forecasts of " + plural(len(drift.Drifting), "workload are", "workloads are") + " worse than repeating yesterday's usage, such as those of " + drift.Drifting[0].String()}
 	}
 	return nil
 }
@@ -207,7 +207,7 @@ func first(backfill, measured time.Duration, now time.Time, pipelines []workflow
 	if slices.ContainsFunc(pipelines[i].Parameters, func(p workflows.Parameter) bool { return p.Name == backfillParameter }) {
 		r.Parameters = map[string]string{backfillParameter: backfill.String()}
 	}
-	return start{r, byFirst, "next to nothing is measured yet, and the past can be asked for"}, true
+	return start{r, byFirst, "almost no usage is stored yet, and earlier usage can be read"}, true
 }
 
 // switched are components that need a decision before the next cycle.
@@ -239,6 +239,6 @@ func (s *switched) start(now time.Time, runs []workflows.Run) (start, bool) {
 	return start{
 		request: workflows.Request{Pipeline: "infer", RunID: s.runID()},
 		trigger: byMode,
-		why:     plural(len(s.components), "component was", "components were") + " switched on or changed, or lost the floor, such as " + s.components[0].String(),
+		why:     plural(len(s.components), "workload was", "workloads were") + " switched on, changed or left without a floor, such as " + s.components[0].String(),
 	}, true
 }

@@ -121,10 +121,10 @@ func TestWhatAsksForATraining(t *testing.T) {
 	}{
 		{"nothing", nil, accuracy.Drift{Judged: 100}, nil},
 		{"one component of a few drifts", nil, accuracy.Drift{Judged: 20, Drifting: []schemas.ComponentID{web("db")}},
-			&demand{byDrift, "forecasts of 1 component are worse than the same time of the day before, such as of default/shop/db"}},
+			&demand{byDrift, "forecasts of 1 workload are worse than repeating yesterday's usage, such as those of default/shop/db"}},
 		{"one component of many drifts", nil, accuracy.Drift{Judged: 21, Drifting: []schemas.ComponentID{web("db")}}, nil},
 		{"two components can be learned from", []schemas.ComponentID{web("a"), web("b")}, accuracy.Drift{Judged: 1, Drifting: []schemas.ComponentID{web("db")}},
-			&demand{byHistory, "2 components have history enough to learn from that no model has seen, such as default/shop/a"}},
+			&demand{byHistory, "2 workloads have enough history that no model has been trained on, such as default/shop/a"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if diff := cmp.Diff(tt.want, demanded(tt.learnable, tt.drift), cmp.AllowUnexported(demand{})); diff != "" {

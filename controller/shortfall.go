@@ -40,10 +40,10 @@ func (s *State) noteShortfall(d *schemas.Decision, before, now time.Time) (since
 	_, cause, refused := strings.Cut(d.Message, schemas.NotApplied)
 	switch {
 	case d.Policy.Mode != schemas.Auto:
-		cause = "no run has decided since the mode became Auto"
+		cause = "no run has computed a floor since the mode became Auto"
 	case refused:
 	case !d.Applied:
-		cause = "the run that has decided it did not write it"
+		cause = "the run that computed it did not write it"
 	case s.Contest != "":
 		cause = s.Contest
 	case now.Sub(since) >= writing:

@@ -53,7 +53,7 @@ func (s *sweeps) turn(ctx context.Context, now time.Time) (time.Time, error) {
 	s.config.Logger.Info("store swept", "deleted", len(report.Deleted), "deletedBytes", report.DeletedBytes,
 		"kept", report.Kept, "keptBytes", report.KeptBytes, "young", report.Young, "invalid", report.Invalid)
 	if report.Spared {
-		const message = "the store grows without limit, because version 0.1.0 has begun it: set retention.oldStore to let old forecasts and decisions be deleted"
+		const message = "the store grows without limit, because version 0.1.0 created it: set the Helm value retention.oldStore=true to have old forecasts and decisions deleted"
 		s.config.Logger.Warn(message)
 		s.config.Notify(Notice{Warning: true, Reason: "StoreGrows", Message: message})
 	}

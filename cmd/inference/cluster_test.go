@@ -402,8 +402,8 @@ func TestAFloorComesAndGoes(t *testing.T) {
 				return // the object that Events are attached to is another one, or none
 			}
 			events := in.events(t, "ScalingPolicy/shop")
-			if len(events) != 2 || !strings.Contains(events[0].Message, "web: replicas at least 2 -> 18: cpu is forecast to reach") ||
-				!strings.Contains(events[1].Message, "web: replicas at least 18 -> 2: ") || !strings.Contains(events[1].Message, tt.why) {
+			if len(events) != 2 || !strings.Contains(events[0].Message, "web: minReplicas 2 -> 18: cpu is forecast to reach") ||
+				!strings.Contains(events[1].Message, "web: minReplicas 18 -> 2: ") || !strings.Contains(events[1].Message, tt.why) {
 				t.Errorf("Events %v, want one that says it was raised, and one that says why it was given back", events)
 			}
 		})

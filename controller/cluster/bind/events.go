@@ -74,7 +74,7 @@ func (e *Events) PostBind(_ context.Context, _ *framework.CycleState, c *framewo
 
 // GivenBack reports a floor that a [Sweep] released.
 func (e *Events) GivenBack(b GivenBack) {
-	e.add(corev1.EventTypeNormal, string(schemas.FloorReleased), b.Change, fmt.Sprintf("the floor in %s was given back: %s", b.Autoscaler, b.Why))
+	e.add(corev1.EventTypeNormal, string(schemas.FloorReleased), b.Change, fmt.Sprintf("removed the floor from %s: %s", b.Autoscaler, b.Why))
 }
 
 func (e *Events) add(kind, reason string, change Change, message string) {
@@ -86,7 +86,7 @@ func (e *Events) add(kind, reason string, change Change, message string) {
 		e.passed++
 		return
 	}
-	text := fmt.Sprintf("%s: replicas at least %s -> %s: %s", change.Component.Component, spell(change.Before), spell(change.After), message)
+	text := fmt.Sprintf("%s: minReplicas %s -> %s: %s", change.Component.Component, spell(change.Before), spell(change.After), message)
 	// The name depends on the run and the change, so a repeated run creates no
 	// second Event.
 	sum := sha256.Sum256([]byte(strings.Join([]string{e.run, change.Component.String(), spell(change.Before), spell(change.After)}, "\n")))

@@ -50,12 +50,12 @@ func TestAChangedFloorIsAnEvent(t *testing.T) {
 		reason schemas.Reason
 		want   string // "" for none
 	}{
-		{5, schemas.FloorRaised, "Normal FloorRaised web: replicas at least 2 -> 5: why"},
+		{5, schemas.FloorRaised, "Normal FloorRaised web: minReplicas 2 -> 5: why"},
 		{5, schemas.FloorKept, ""},
-		{4, schemas.FloorLowered, "Normal FloorLowered web: replicas at least 5 -> 4: why"},
-		{2, schemas.StaleSamples, "Warning StaleSamples web: replicas at least 4 -> 2: why"},
+		{4, schemas.FloorLowered, "Normal FloorLowered web: minReplicas 5 -> 4: why"},
+		{2, schemas.StaleSamples, "Warning StaleSamples web: minReplicas 4 -> 2: why"},
 		{2, schemas.StaleSamples, ""},
-		{5, schemas.FloorKept, "Normal FloorRaised web: replicas at least 2 -> 5: why"}, // as after an expiry
+		{5, schemas.FloorKept, "Normal FloorRaised web: minReplicas 2 -> 5: why"}, // as after an expiry
 	} {
 		at := now.Add(time.Duration(i) * 15 * time.Minute)
 		f.decide(fmt.Sprintf("infer-%d", i), schemas.Decision{MinReplicas: step.floor, Reason: step.reason, Message: "why"}, at)

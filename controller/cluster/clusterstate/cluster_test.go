@@ -323,7 +323,7 @@ func TestStatus(t *testing.T) {
 	condition := func(typ string, status metav1.ConditionStatus, reason, message string, since time.Time) metav1.Condition {
 		return metav1.Condition{Type: typ, Status: status, Reason: reason, Message: message, ObservedGeneration: 3, LastTransitionTime: metav1.NewTime(since)}
 	}
-	calm := condition("Conflict", metav1.ConditionFalse, "NoConflict", "nobody else owns a number of replicas", noon)
+	calm := condition("Conflict", metav1.ConditionFalse, "NoConflict", "nothing else controls the replicas of these workloads", noon)
 	auto := schemas.Auto
 	p := &v1alpha1.ScalingPolicy{Spec: v1alpha1.ScalingPolicySpec{Service: "shop", Settings: schemas.Settings{Mode: &auto}}}
 	p.Generation = 3
@@ -334,7 +334,7 @@ func TestStatus(t *testing.T) {
 		want   v1alpha1.ScalingPolicyStatus
 	}{
 		{"all is carried out", v1alpha1.ScalingPolicyStatus{}, []controller.State{shadow, good}, v1alpha1.ScalingPolicyStatus{
-			Conditions:   []metav1.Condition{condition("Ready", metav1.ConditionTrue, "Scaled", "every component in mode Auto is carried out", noon), calm},
+			Conditions:   []metav1.Condition{condition("Ready", metav1.ConditionTrue, "Scaled", "every workload in mode Auto has its floor, or needs none", noon), calm},
 			LastForecast: instant(noon), MovesFloors: true, Summary: "1/2", Replicas: "db=5 web=5",
 			Components: []v1alpha1.ComponentStatus{
 				{Name: "db", Mode: schemas.Shadow, Target: "Deployment/web", Floor: &five, Reason: schemas.FloorRaised, Message: "because", LastForecast: instant(noon)},
@@ -343,7 +343,7 @@ func TestStatus(t *testing.T) {
 			},
 		}},
 		{"nothing is to be carried out", v1alpha1.ScalingPolicyStatus{}, []controller.State{with(shadow, func(s *controller.State) { s.Asked = nil })}, v1alpha1.ScalingPolicyStatus{
-			Conditions:   []metav1.Condition{condition("Ready", metav1.ConditionTrue, "NoneManaged", "no component is in mode Auto", noon), calm},
+			Conditions:   []metav1.Condition{condition("Ready", metav1.ConditionTrue, "NoneManaged", "no workload is in mode Auto", noon), calm},
 			LastForecast: instant(noon), MovesFloors: true, Summary: "0/1",
 			Components: []v1alpha1.ComponentStatus{{Name: "db", Mode: schemas.Shadow, Target: "Deployment/web", Reason: schemas.FloorRaised, Message: "because", LastForecast: instant(noon)}},
 		}},

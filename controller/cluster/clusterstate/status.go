@@ -18,7 +18,7 @@ import (
 const (
 	reasonScaled       = "Scaled"       // every component in mode Auto has its floor
 	reasonNoneManaged  = "NoneManaged"  // no component is in mode Auto
-	reasonNoComponents = "NoComponents" // the service has no component in the cluster
+	reasonNoComponents = "NoComponents" // no workload belongs to this policy; check its namespace and spec.service
 	reasonInvalid      = "InvalidPolicy"
 	reasonUnapplied    = "FloorNotApplied" // an autoscaler is below its floor
 	reasonReadOnly     = "ReadOnly"        // mode Auto is set in a read-only installation
@@ -110,7 +110,7 @@ func overridden(p, counts *v1alpha1.ScalingPolicy, now time.Time) v1alpha1.Scali
 	}
 	meta.SetStatusCondition(&s.Conditions, metav1.Condition{
 		Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, ObservedGeneration: p.Generation, LastTransitionTime: metav1.NewTime(now), Reason: reasonOverridden,
-		Message: "this policy has no effect, because " + v1alpha1.Kind + " " + counts.Name + " counts for the same service; delete one of them",
+		Message: "this policy has no effect, because " + v1alpha1.Kind + " " + counts.Name + " covers the same workloads and takes precedence; delete one of the two",
 	})
 	return s
 }
@@ -149,7 +149,7 @@ func instant(t time.Time) *metav1.Time {
 
 // ready returns the condition that every component in mode Auto has its floor.
 func ready(states []controller.State) metav1.Condition {
-	c := metav1.Condition{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: reasonScaled, Message: "every component in mode Auto is carried out"}
+	c := metav1.Condition{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: reasonScaled, Message: "every workload in mode Auto has its floor, or needs none"}
 	managed := false
 	for i := range states {
 		s := &states[i]
@@ -172,11 +172,11 @@ func ready(states []controller.State) metav1.Condition {
 	}
 	switch {
 	case len(states) == 0:
-		c.Status, c.Reason, c.Message = metav1.ConditionFalse, reasonNoComponents, "the service has no component in the cluster"
+		c.Status, c.Reason, c.Message = metav1.ConditionFalse, reasonNoComponents, "no workload belongs to this policy; check its namespace and spec.service"
 	case states[0].Paused:
-		c.Reason, c.Message = reasonPaused, "the service is paused, whatever its modes are"
+		c.Reason, c.Message = reasonPaused, "self-scaling is paused for these workloads, so it sets no floors in any mode"
 	case !managed:
-		c.Reason, c.Message = reasonNoneManaged, "no component is in mode Auto"
+		c.Reason, c.Message = reasonNoneManaged, "no workload is in mode Auto"
 	}
 	return c
 }
@@ -194,5 +194,5 @@ func conflict(states []controller.State) metav1.Condition {
 			return metav1.Condition{Type: v1alpha1.ConditionConflict, Status: metav1.ConditionTrue, Reason: reasonContested, Message: s.ID.Component + ": " + s.Contest}
 		}
 	}
-	return metav1.Condition{Type: v1alpha1.ConditionConflict, Status: metav1.ConditionFalse, Reason: reasonNoConflict, Message: "nobody else owns a number of replicas"}
+	return metav1.Condition{Type: v1alpha1.ConditionConflict, Status: metav1.ConditionFalse, Reason: reasonNoConflict, Message: "nothing else controls the replicas of these workloads"}
 }
