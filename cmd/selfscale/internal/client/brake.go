@@ -76,16 +76,16 @@ func Release(ctx context.Context, o cli.ReleaseOptions, c cli.Console) error {
 	if err != nil {
 		return err
 	}
-	summary := fmt.Sprintf("autoscalers to give back: %d; nothing was changed", len(borrowed))
+	summary := fmt.Sprintf("autoscalers to restore: %d; nothing was changed", len(borrowed))
 	if !o.DryRun {
 		n, err := bind.ReleaseAll(ctx, client, o.Namespaces...)
 		if ctx.Err() != nil { // unlike other commands, this one has written something
 			err = schemas.Errorf(schemas.CodeUnavailable, "interrupted; run it again for the rest")
 		}
 		if err != nil {
-			return fmt.Errorf("%d of %d autoscalers were given back: %w", n, len(borrowed), err)
+			return fmt.Errorf("%d of %d autoscalers were restored: %w", n, len(borrowed), err)
 		}
-		summary = fmt.Sprintf("autoscalers given back: %d", n)
+		summary = fmt.Sprintf("autoscalers restored: %d", n)
 		if o.Installation == "" { // a policy does not tell which installation it belongs to
 			if err := uninstall.Forget(ctx, client, o.Namespaces...); err != nil {
 				fmt.Fprintln(c.Log, "Warning: some policies still show the released floors:", err)

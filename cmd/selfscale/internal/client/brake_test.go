@@ -25,8 +25,8 @@ spec: {minReplicas: 6, maxReplicas: 8}`)
 	for _, tt := range []struct{ args, says, least string }{
 		{"release", "must be given --all", "6"},
 		{"release --all --dry-run", "HorizontalPodAutoscaler/web in default: minReplicas 6 -> 2", "6"},
-		{"release --all --installation other", "given back: 0", "6"},
-		{"release --all", "given back: 1", "2"},
+		{"release --all --installation other", "restored: 0", "6"},
+		{"release --all", "restored: 1", "2"},
 		{"release --all -o json", `"items": []`, "2"},
 		{"pause", "one service or --all", "2"},
 		{"pause shop/", `but is "shop/"`, "2"},

@@ -27,7 +27,7 @@ func (w *Workload) verdict() string {
 	}
 	switch {
 	case w.misses():
-		return fmt.Sprintf("%s (doubtful: the replay matches %d %%)", text, *w.Match)
+		return fmt.Sprintf("%s (doubtful: the simulation matches %d %% of the minutes)", text, *w.Match)
 	case w.AtLeast && w.Advice.SelfScaling:
 		return text + " (it costs at least that)"
 	}
@@ -119,13 +119,13 @@ func (r *Report) caveats() []string {
 		notes = append(notes, fmt.Sprintf("A CPU limit or a saturated thread hides how high the peaks of %s are. Floors that cover them cost at least what is shown, and at most their budget.", someOf(limited)))
 	}
 	if len(overBudget) > 0 {
-		notes = append(notes, fmt.Sprintf("The budget limits the floors of %s. To see what more would buy, run selfscale report --budget %.0f.", someOf(overBudget), 100*enough))
+		notes = append(notes, fmt.Sprintf("The budget limits the floors of %s. To see the results of a larger budget, run selfscale report --budget %.0f.", someOf(overBudget), 100*enough))
 	}
 	if len(coarse) > 0 {
-		notes = append(notes, fmt.Sprintf("The usage of %s is not measured each minute, so the replay has no live floors.", someOf(coarse)))
+		notes = append(notes, fmt.Sprintf("The usage of %s is not measured every minute, so the simulation has no real-time floors.", someOf(coarse)))
 	}
 	if len(missed) > 0 {
-		notes = append(notes, fmt.Sprintf("Warning: the replay misses the real pods of %s. Requests or autoscaler may have changed, or something else sets the replicas.", someOf(missed)))
+		notes = append(notes, fmt.Sprintf("Warning: the simulated number of pods differs from the real one for %s. The requests or the autoscaler may have changed, or something else sets the replicas.", someOf(missed)))
 	}
 	return notes
 }

@@ -206,7 +206,7 @@ func (in *input) judged() (time.Time, error) {
 	if !from.Before(in.To) {
 		// Without a week before it, a day has the floors of a new installation.
 		from = in.From.Add(2 * day)
-		in.Notes = append(in.Notes, "A choice needs a week of usage. Until then, a day has floors at the usual quantile, and the target of today.")
+		in.Notes = append(in.Notes, "The nightly tuning needs a week of usage. Days before that are simulated with the default quantile and your present CPU target.")
 	}
 	if !from.Before(in.To) {
 		return from, tooShort(in)
@@ -251,7 +251,7 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 		}
 	}
 	if short > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s of %d lack days: less than 90 %% of the usage of a day is known, so that it does not count.", counted(short, "workload", "workloads"), replayed))
+		r.Notes = append(r.Notes, fmt.Sprintf("Some days are left out for %s of %d, because less than 90 %% of the usage on those days is known.", counted(short, "workload", "workloads"), replayed))
 	}
 	// The largest gain comes first, and what was not replayed last.
 	slices.SortStableFunc(r.Workloads, func(a, b Workload) int {

@@ -88,7 +88,7 @@ func (r *Report) headline() string {
 // conclusion compares the totals.
 func (r *Report) conclusion() string {
 	if r.Total.Today.ReplicaHours == 0 {
-		return "Nothing could be replayed. The reasons are in the table."
+		return "No workload could be simulated. The table gives the reasons."
 	}
 	return fmt.Sprintf("As recommended: %s.\n%sWith floors and nightly tuning for all workloads: %s.\nWith an HPA alone that is tuned each night: %s.\nPod starts: %d today, %d as recommended.",
 		r.compared(&r.Total.Recommended), r.bargains(), r.compared(&r.Total.Advised), r.compared(&r.Total.TunedHPA), r.Total.Today.PodStarts, r.Total.Recommended.PodStarts)
