@@ -143,15 +143,15 @@ func (c *Controller) tell(before, after map[schemas.ComponentID]State) {
 		case s.Conflict != "" && old.Conflict == "":
 			say(true, "Conflict", "left alone, because %s", s.Conflict)
 		case s.Conflict == "" && old.Conflict != "":
-			say(false, "ConflictResolved", "nobody else owns its number of replicas any more")
+			say(false, "ConflictResolved", "nothing else controls its number of replicas any more")
 		}
 		switch {
 		case s.Event != "" && s.Event == old.Event: // a ramp has many steps
 		case s.Live != nil && old.Live != nil && (s.Floor == nil || old.Floor == nil): // live floors come and go too often for events
 		case s.Floor != nil && (old.Floor == nil || *old.Floor != *s.Floor && !s.Expires.Equal(old.Expires)): // otherwise, it is the same decision
-			say(false, "FloorApplied", "at least %d replicas, until %s at the latest", *s.Floor, s.Expires.UTC().Format(time.RFC3339))
+			say(false, "FloorApplied", "the floor is %d replicas, and expires at %s unless a run renews it", *s.Floor, s.Expires.UTC().Format(time.RFC3339))
 		case s.Floor == nil && old.Floor != nil:
-			say(false, "FloorEnded", "the operator's own minReplicas holds")
+			say(false, "FloorEnded", "the floor has ended, so your own minReplicas applies")
 		}
 		switch {
 		case s.Budget != "" && old.Budget == "":

@@ -416,9 +416,9 @@ func TestStatusFollowsDecisionsAndTheCluster(t *testing.T) {
 	w.turn("components")
 	same(t, "states", []string{"db Shadow asks 5 FloorRaised", "web Auto asks - TargetNotScalable"}, spell())
 	same(t, "notices", []string{
-		"FloorApplied web: at least 5 replicas, until 2026-03-16T13:00:00Z at the latest",
+		"FloorApplied web: the floor is 5 replicas, and expires at 2026-03-16T13:00:00Z unless a run renews it",
 		"Conflict web: left alone, because VerticalPodAutoscaler/web moves the cpu requests of Deployment/web",
-		"FloorEnded web: the operator's own minReplicas holds",
+		"FloorEnded web: the floor has ended, so your own minReplicas applies",
 	}, w.told())
 
 	// No run decides any more, and the store is gone as well.

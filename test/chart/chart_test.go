@@ -498,7 +498,7 @@ func TestNotesSayWhatToDoNext(t *testing.T) {
 		{``, []string{
 			"kubectl label --overwrite namespace scaling pod-security.kubernetes.io/enforce=restricted", "name the namespaces that it is\n  for in watchNamespaces",
 			"create secret generic self-scaling-s3", "helm -n scaling test self-scaling", "workflowtemplate/self-scaling-full", "The pipeline train runs by this schedule: 5 0 * * * (Etc/UTC)",
-			"reads the usage once a minute", "kubectl get scalingpolicies --all-namespaces", "helm uninstall gives every floor back, and keeps all policies and what is in the store.",
+			"reads the usage once a minute", "kubectl get scalingpolicies --all-namespaces", "helm uninstall restores your original HPA settings, and keeps all policies and what is in the store.",
 		}},
 		{`{access: {audience: ours}, rbac: {userRoles: {aggregate: false}}}`, []string{
 			"kubectl -n scaling port-forward service/self-scaling-api 8080:80", "create token self-scaling-editor --audience=ours", "To give others access, bind them to the ClusterRole\nscaling-self-scaling-view or scaling-self-scaling-edit."}},

@@ -22,17 +22,17 @@ spec:
     additionalPrinterColumns:
     - {name: Service, type: string, jsonPath: .spec.service}
     - {name: Mode, type: string, jsonPath: .status.mode}
-    - {name: Floors, type: string, jsonPath: .status.summary, description: 'number of components that have a floor, and number of components'}
+    - {name: Floors, type: string, jsonPath: .status.summary, description: 'workloads that have a floor, out of all workloads of the policy'}
     - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
     - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
     - {name: Forecast, type: date, jsonPath: .status.lastForecast}
-    - {name: Announced, type: string, jsonPath: .status.nextFloor, description: the next floor that is announced}
+    - {name: Announced, type: string, jsonPath: .status.nextFloor, description: the next scheduled floor}
     - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
-    - {name: Replicas, type: string, jsonPath: .status.replicas, priority: 1, description: the floor of each component}
+    - {name: Replicas, type: string, jsonPath: .status.replicas, priority: 1, description: the floor of each workload}
     - {name: Note, type: string, jsonPath: .status.note, description: what overrides the mode}
     schema:
       openAPIV3Schema:
-        description: What self-scaling may do for the components of one service, and what it does.
+        description: A ScalingPolicy holds the settings and the status of one group of workloads. self-scaling forecasts each workload's load, and raises the minReplicas of its autoscaler before the load arrives. That value is called the floor.
         type: object
         required: [spec]
         properties:
@@ -40,7 +40,7 @@ spec:
           kind: {type: string}
           metadata: {type: object}
           spec:
-            description: The settings of the operator. Those beside the service apply to all of its components.
+            description: Your settings. Those at this level apply to all workloads of the group, unless an entry of components overrides them.
             type: object
             required: [service]
             x-kubernetes-validations:
@@ -48,7 +48,7 @@ spec:
               message: minReplicas must not be above maxReplicas
             properties:
               service:
-                description: The value of the label that names the service.
+                description: The name of the group of workloads, which is not a Kubernetes Service. It comes from a label such as app.kubernetes.io/part-of, or is the workload's own name if there is no such label. It cannot be changed.
                 type: string
                 minLength: 1
                 maxLength: 63
@@ -57,69 +57,69 @@ spec:
                 - rule: self == oldSelf
                   message: service cannot be changed
               mode:
-                description: "What self-scaling does for the component. Off: it neither forecasts nor decides. Shadow: it forecasts and decides, but writes nothing. Auto: it also writes the floor."
+                description: "What self-scaling does for the workload. The default is Shadow, unless the Helm value defaults sets another mode. Off: it computes no floors. Shadow: it computes and shows floors, but leaves the autoscaler alone. Auto: it writes each floor to the autoscaler's minReplicas."
                 x-kubernetes-preserve-unknown-fields: true
                 enum: ["Off", "Shadow", "Auto", false]
               minReplicas:
-                description: "The lower bound of the floor. The default is minReplicas of the user's own autoscaler, or 1."
+                description: "The lower bound of the floor, in replicas. The default is the minReplicas of your own autoscaler, or 1."
                 type: integer
                 format: int32
                 minimum: 1
                 maximum: 100000
               maxReplicas:
-                description: "The upper bound of the floor. The default is maxReplicas of the user's own autoscaler, or 10."
+                description: "The upper bound of the floor, in replicas. It does not change your own autoscaler, which can still scale up to its own maxReplicas. The default is the maxReplicas of that autoscaler, or 10."
                 type: integer
                 format: int32
                 minimum: 1
                 maximum: 100000
               cpuUtilization:
-                description: "The target CPU usage of a pod, in percent of its request. The default is the target of the user's own autoscaler, or 70."
+                description: "The target CPU usage of a pod that floors are computed for, in percent of its request. It does not change the target of your own autoscaler. The default is the target of that autoscaler, or 70."
                 type: integer
                 format: int32
                 minimum: 2
                 maximum: 1000
               memoryUtilization:
-                description: "The target memory usage of a pod, in percent of its request. The default is the target of the user's own autoscaler. Without either, memory plays no part."
+                description: "The target memory usage of a pod that floors are computed for, in percent of its request. It does not change the target of your own autoscaler. The default is the target of that autoscaler. If neither is set, memory does not affect the floor."
                 type: integer
                 format: int32
                 minimum: 2
                 maximum: 1000
               peakUtilization:
-                description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors keep peaks below it, and a minute above it is a bad minute. The default is 100 for a CPU target from 70 to 90, and otherwise about the target divided by 0.7. It ends at the CPU limit."
+                description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors aim to keep peaks below it, and a minute above it counts as a bad minute. The default is 100 if the CPU target is from 70 to 90 percent, and otherwise about the target divided by 0.7. The capacity never exceeds the CPU limit."
                 type: integer
                 format: int32
                 minimum: 2
                 maximum: 1000
               quantile:
-                description: "The quantile of the forecast that the floor is computed from, in percent. By default, it is chosen each night by a replay of the last week, and is 80 until then."
+                description: "The quantile of the forecast that the floor is computed from, in percent. For example, with 80, the load is expected to stay below that level four times in five. Higher values mean more pods. By default, the nightly tuning chooses it by simulating the last week, and it is 80 until then. Setting it turns off the nightly tuning and real-time floors."
                 type: integer
                 format: int32
                 minimum: 2
                 maximum: 99
               protection:
-                description: "The price of a bad minute, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."
+                description: "How much extra capacity to spend on avoiding a bad minute: economy, balanced, strict or a number from 1 to 9999. In a bad minute, the load is more than the Ready pods can serve. Higher values mean more pods and fewer bad minutes. economy is 10, balanced (the default) is 30, and strict is 100. The number is multiplied by the workload's average replica count. For example, with balanced and 10 replicas, avoiding one bad minute is worth up to 300 pod-minutes."
                 type: string
                 minLength: 1
                 maxLength: 8
                 pattern: ^(economy|balanced|strict|[1-9][0-9]{0,3})$
               budget:
-                description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. It holds over any seven days, and one day may use twice its share. One extra pod on average is always allowed, and announced floors do not count. The default is 50: a workload that averages 10 pods under its HPA alone averages at most 15 with floors."
+                description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. The default is 50, so a workload that averages 10 pods under its HPA alone averages at most 15 with floors. The limit applies to any seven days, and a single day may use twice its share. One extra pod on average is always allowed, and scheduled (announced) floors do not count."
                 type: integer
                 format: int32
                 minimum: 2
                 maximum: 10000
               tuning:
-                description: "Who sets the target CPU utilization of the user's own HorizontalPodAutoscaler. advise: the user does, and self-scaling says which one would be better. apply: self-scaling sets it together with the floor, and gives the user's own back with it. The default is advise."
+                description: "Who sets the CPU target and the scale-down stabilization window of your HPA. advise: you do, and self-scaling only recommends better values. apply: self-scaling overrides both while it sets floors, and restores your values afterwards. The default is advise."
                 type: string
                 enum: [advise, apply]
               maxTarget:
-                description: "The highest target CPU utilization that self-scaling advises or sets, in percent. The default is 80. A target above 80, or above 8/7 of the user's own, also needs peakUtilization."
+                description: "The highest target CPU utilization that self-scaling recommends or sets, in percent of the request. The default is 80. For a target above 80, or above 8/7 of your own target (such as 64 if yours is 56), you must also set peakUtilization."
                 type: integer
                 format: int32
                 minimum: 2
                 maximum: 100
               leadTime:
-                description: "The time that a pod needs from its creation to Ready, such as 90s. By default, it is measured on the component's own pods."
+                description: "The time that a pod needs from its creation until it is Ready, such as 90s. Floors rise this long before the load, so include any wait for a new node. By default, it is measured on the workload's own pods."
                 type: string
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 maxLength: 32
@@ -127,7 +127,7 @@ spec:
                 - rule: "duration(self) >= duration('0s') && duration(self) <= duration('24h')"
                   message: must be from 0s to 24h
               hold:
-                description: "The time for which a floor is not lowered, such as 10m."
+                description: "The minimum time that a floor stays before it is lowered, such as 10m. A value above 0s turns off real-time floors."
                 type: string
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 maxLength: 32
@@ -135,13 +135,13 @@ spec:
                 - rule: "duration(self) >= duration('0s') && duration(self) <= duration('24h')"
                   message: must be from 0s to 24h
               maxStep:
-                description: "The largest rise of the floor in one decision, in replicas; 0 means no limit except the bounds."
+                description: "The most replicas by which one run may raise the floor; 0 means no limit. A value above 0 turns off real-time floors."
                 type: integer
                 format: int32
                 minimum: 0
                 maximum: 100000
               announced:
-                description: "Floors that people announce for a time in which they expect more load than usual. The highest counts. A floor never exceeds maxReplicas."
+                description: "Scheduled floors, for times when you expect more load than the history shows, such as a sale. If several apply at once, the highest wins. A floor never exceeds maxReplicas."
                 type: array
                 maxItems: 50
                 x-kubernetes-list-type: map
@@ -156,47 +156,47 @@ spec:
                     message: must not have both date and days
                   properties:
                     name:
-                      description: "The reason for the floor, such as Friday evening."
+                      description: "A name that says what the floor is for, such as Friday evening."
                       type: string
                       minLength: 1
                       maxLength: 63
                     days:
-                      description: "The days of the week on which it begins. The default is every day."
+                      description: "The days of the week on which the floor begins. The default is every day."
                       type: array
                       minItems: 1
                       maxItems: 7
                       x-kubernetes-list-type: set
                       items: {type: string, enum: [Monday,Tuesday,Wednesday,Thursday,Friday,Saturday,Sunday]}
                     date:
-                      description: "The only date on which it begins, such as 2026-11-27."
+                      description: "The only date on which the floor begins, such as 2026-11-27."
                       type: string
                       pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
                     start:
-                      description: "The time of day at which the replicas are ready, such as 18:00. The default is 00:00."
+                      description: "The time of day at which the pods must be Ready, such as 18:00. The default is 00:00."
                       type: string
                       pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                     end:
-                      description: "The time of day at which it ends. If that is not after start, it ends on the next day. The default is 00:00."
+                      description: "The time of day at which the floor ends. If that is not after start, it ends on the next day. The default is 00:00."
                       type: string
                       pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                     timeZone:
-                      description: "The time zone of the IANA database, such as Europe/Madrid. The default is UTC."
+                      description: "The IANA time zone of date, days, start and end, such as Europe/Madrid. The default is UTC."
                       type: string
                       maxLength: 64
                     minReplicas:
-                      description: "The least number of replicas."
+                      description: "The floor, in replicas. Set either this or times."
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 100000
                     times:
-                      description: "The multiple of the usual, which is what the forecast asks for."
+                      description: "The floor, as a multiple of what the forecast needs. For example, 3 prepares for three times the usual load. Set either this or minReplicas."
                       type: integer
                       format: int32
                       minimum: 2
                       maximum: 100
               ignored:
-                description: "Periods whose usage must not be learned from, such as an incident or a load test. Forecasts, training, the nightly tuning, live floors and guards treat them as not measured."
+                description: "Periods that self-scaling must not learn from, such as an incident or a load test. Forecasts, training, the nightly tuning, real-time floors and the safety checks treat them as not measured."
                 type: array
                 maxItems: 20
                 x-kubernetes-list-type: map
@@ -206,7 +206,7 @@ spec:
                   required: [name, from, to]
                   properties:
                     name:
-                      description: "What happened, such as load test."
+                      description: "A name that says what happened, such as load test."
                       type: string
                       minLength: 1
                       maxLength: 63
@@ -216,32 +216,32 @@ spec:
                       maxLength: 35
                       pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
                     to:
-                      description: "The end of the period, in the same form."
+                      description: "The end of the period, in the same format as from."
                       type: string
                       maxLength: 35
                       pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
               createHPA:
-                description: "Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that autoscaler when the mode is no longer Auto. The default is false."
+                description: "Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that HPA when the mode is no longer Auto. The default is false."
                 type: boolean
               profile:
-                description: "The name of the set of plugins that decides."
+                description: "The name of the set of plugins that computes the floors. Two are built in: default, and classic, which keeps the formula of the original aerOS self-scaling."
                 type: string
                 minLength: 1
                 maxLength: 63
                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
               load:
-                description: "The Prometheus query for the work that arrives, in items a second. Floors then follow it, and the autoscaler goes on scaling on its queue. It needs loadPerPod, and may read only the metrics that the administrator allows."
+                description: "The Prometheus query for the rate at which work arrives, in items per second. Floors then follow this rate, while your autoscaler still scales on its queue. You must also set loadPerPod. The query may read only the metrics that the Helm value prometheus.loadMetrics allows."
                 type: string
                 minLength: 1
                 maxLength: 1024
               loadPerPod:
-                description: "The load that one pod serves, such as 2.5. It is a string, in the unit of load or else of the autoscaler's own metric. For that metric, the default is its target divided by 0.7."
+                description: "The load that one pod can serve, such as 2.5. Write it as a string, in the unit of the load query or, without one, of the autoscaler's own metric. For the autoscaler's metric, the default is its target divided by 0.7."
                 type: string
                 minLength: 1
                 maxLength: 24
                 pattern: ^([1-9][0-9]{0,13}([.][0-9]{1,9})?|0[.]0{0,2}[1-9][0-9]{0,9})$
               maxWait:
-                description: "The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."
+                description: "The longest time that work may wait, such as 30s. A minute in which it waits longer counts as a bad minute. If it is unset or 0s, work in a queue may wait 1m, and other work must not wait."
                 type: string
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 maxLength: 32
@@ -249,11 +249,11 @@ spec:
                 - rule: "duration(self) >= duration('0s') && duration(self) <= duration('24h')"
                   message: must be from 0s to 24h
               metricKind:
-                description: "The meaning of the autoscaler's metrics other than CPU and memory. load: work that arrives, whatever the number of pods. queue: work that waits. By default, it follows from the type of the trigger, the form of its query, or the name of the metric."
+                description: "The meaning of the autoscaler's metrics other than CPU and memory. load: arriving work, such as requests per second, which does not depend on the number of pods. queue: waiting work, such as the length of a queue. By default, it is inferred from the trigger's type, its query or the metric's name."
                 type: string
                 enum: [load, queue]
               components:
-                description: Settings of single components. They override those of the service.
+                description: Settings for individual workloads. They override those of the group.
                 type: array
                 maxItems: 200
                 x-kubernetes-list-type: map
@@ -266,75 +266,75 @@ spec:
                     message: minReplicas must not be above maxReplicas
                   properties:
                     name:
-                      description: The value of the label that names the component.
+                      description: The name of the workload within its group, as status.components lists it. It comes from a label such as app.kubernetes.io/component, or is the workload's own name if there is no such label.
                       type: string
                       minLength: 1
                       maxLength: 63
                       pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                     mode:
-                      description: "What self-scaling does for the component. Off: it neither forecasts nor decides. Shadow: it forecasts and decides, but writes nothing. Auto: it also writes the floor."
+                      description: "What self-scaling does for the workload. The default is Shadow, unless the Helm value defaults sets another mode. Off: it computes no floors. Shadow: it computes and shows floors, but leaves the autoscaler alone. Auto: it writes each floor to the autoscaler's minReplicas."
                       x-kubernetes-preserve-unknown-fields: true
                       enum: ["Off", "Shadow", "Auto", false]
                     minReplicas:
-                      description: "The lower bound of the floor. The default is minReplicas of the user's own autoscaler, or 1."
+                      description: "The lower bound of the floor, in replicas. The default is the minReplicas of your own autoscaler, or 1."
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 100000
                     maxReplicas:
-                      description: "The upper bound of the floor. The default is maxReplicas of the user's own autoscaler, or 10."
+                      description: "The upper bound of the floor, in replicas. It does not change your own autoscaler, which can still scale up to its own maxReplicas. The default is the maxReplicas of that autoscaler, or 10."
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 100000
                     cpuUtilization:
-                      description: "The target CPU usage of a pod, in percent of its request. The default is the target of the user's own autoscaler, or 70."
+                      description: "The target CPU usage of a pod that floors are computed for, in percent of its request. It does not change the target of your own autoscaler. The default is the target of that autoscaler, or 70."
                       type: integer
                       format: int32
                       minimum: 2
                       maximum: 1000
                     memoryUtilization:
-                      description: "The target memory usage of a pod, in percent of its request. The default is the target of the user's own autoscaler. Without either, memory plays no part."
+                      description: "The target memory usage of a pod that floors are computed for, in percent of its request. It does not change the target of your own autoscaler. The default is the target of that autoscaler. If neither is set, memory does not affect the floor."
                       type: integer
                       format: int32
                       minimum: 2
                       maximum: 1000
                     peakUtilization:
-                      description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors keep peaks below it, and a minute above it is a bad minute. The default is 100 for a CPU target from 70 to 90, and otherwise about the target divided by 0.7. It ends at the CPU limit."
+                      description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors aim to keep peaks below it, and a minute above it counts as a bad minute. The default is 100 if the CPU target is from 70 to 90 percent, and otherwise about the target divided by 0.7. The capacity never exceeds the CPU limit."
                       type: integer
                       format: int32
                       minimum: 2
                       maximum: 1000
                     quantile:
-                      description: "The quantile of the forecast that the floor is computed from, in percent. By default, it is chosen each night by a replay of the last week, and is 80 until then."
+                      description: "The quantile of the forecast that the floor is computed from, in percent. For example, with 80, the load is expected to stay below that level four times in five. Higher values mean more pods. By default, the nightly tuning chooses it by simulating the last week, and it is 80 until then. Setting it turns off the nightly tuning and real-time floors."
                       type: integer
                       format: int32
                       minimum: 2
                       maximum: 99
                     protection:
-                      description: "The price of a bad minute, for the choice of the quantile: economy, balanced or strict, or a number from 1 to 9999, in minutes of all pods that the component has on average. The default is balanced, which is 30."
+                      description: "How much extra capacity to spend on avoiding a bad minute: economy, balanced, strict or a number from 1 to 9999. In a bad minute, the load is more than the Ready pods can serve. Higher values mean more pods and fewer bad minutes. economy is 10, balanced (the default) is 30, and strict is 100. The number is multiplied by the workload's average replica count. For example, with balanced and 10 replicas, avoiding one bad minute is worth up to 300 pod-minutes."
                       type: string
                       minLength: 1
                       maxLength: 8
                       pattern: ^(economy|balanced|strict|[1-9][0-9]{0,3})$
                     budget:
-                      description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. It holds over any seven days, and one day may use twice its share. One extra pod on average is always allowed, and announced floors do not count. The default is 50: a workload that averages 10 pods under its HPA alone averages at most 15 with floors."
+                      description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. The default is 50, so a workload that averages 10 pods under its HPA alone averages at most 15 with floors. The limit applies to any seven days, and a single day may use twice its share. One extra pod on average is always allowed, and scheduled (announced) floors do not count."
                       type: integer
                       format: int32
                       minimum: 2
                       maximum: 10000
                     tuning:
-                      description: "Who sets the target CPU utilization of the user's own HorizontalPodAutoscaler. advise: the user does, and self-scaling says which one would be better. apply: self-scaling sets it together with the floor, and gives the user's own back with it. The default is advise."
+                      description: "Who sets the CPU target and the scale-down stabilization window of your HPA. advise: you do, and self-scaling only recommends better values. apply: self-scaling overrides both while it sets floors, and restores your values afterwards. The default is advise."
                       type: string
                       enum: [advise, apply]
                     maxTarget:
-                      description: "The highest target CPU utilization that self-scaling advises or sets, in percent. The default is 80. A target above 80, or above 8/7 of the user's own, also needs peakUtilization."
+                      description: "The highest target CPU utilization that self-scaling recommends or sets, in percent of the request. The default is 80. For a target above 80, or above 8/7 of your own target (such as 64 if yours is 56), you must also set peakUtilization."
                       type: integer
                       format: int32
                       minimum: 2
                       maximum: 100
                     leadTime:
-                      description: "The time that a pod needs from its creation to Ready, such as 90s. By default, it is measured on the component's own pods."
+                      description: "The time that a pod needs from its creation until it is Ready, such as 90s. Floors rise this long before the load, so include any wait for a new node. By default, it is measured on the workload's own pods."
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
@@ -342,7 +342,7 @@ spec:
                       - rule: "duration(self) >= duration('0s') && duration(self) <= duration('24h')"
                         message: must be from 0s to 24h
                     hold:
-                      description: "The time for which a floor is not lowered, such as 10m."
+                      description: "The minimum time that a floor stays before it is lowered, such as 10m. A value above 0s turns off real-time floors."
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
@@ -350,13 +350,13 @@ spec:
                       - rule: "duration(self) >= duration('0s') && duration(self) <= duration('24h')"
                         message: must be from 0s to 24h
                     maxStep:
-                      description: "The largest rise of the floor in one decision, in replicas; 0 means no limit except the bounds."
+                      description: "The most replicas by which one run may raise the floor; 0 means no limit. A value above 0 turns off real-time floors."
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 100000
                     announced:
-                      description: "Floors that people announce for a time in which they expect more load than usual. The highest counts. A floor never exceeds maxReplicas."
+                      description: "Scheduled floors, for times when you expect more load than the history shows, such as a sale. If several apply at once, the highest wins. A floor never exceeds maxReplicas."
                       type: array
                       maxItems: 50
                       x-kubernetes-list-type: map
@@ -371,47 +371,47 @@ spec:
                           message: must not have both date and days
                         properties:
                           name:
-                            description: "The reason for the floor, such as Friday evening."
+                            description: "A name that says what the floor is for, such as Friday evening."
                             type: string
                             minLength: 1
                             maxLength: 63
                           days:
-                            description: "The days of the week on which it begins. The default is every day."
+                            description: "The days of the week on which the floor begins. The default is every day."
                             type: array
                             minItems: 1
                             maxItems: 7
                             x-kubernetes-list-type: set
                             items: {type: string, enum: [Monday,Tuesday,Wednesday,Thursday,Friday,Saturday,Sunday]}
                           date:
-                            description: "The only date on which it begins, such as 2026-11-27."
+                            description: "The only date on which the floor begins, such as 2026-11-27."
                             type: string
                             pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
                           start:
-                            description: "The time of day at which the replicas are ready, such as 18:00. The default is 00:00."
+                            description: "The time of day at which the pods must be Ready, such as 18:00. The default is 00:00."
                             type: string
                             pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                           end:
-                            description: "The time of day at which it ends. If that is not after start, it ends on the next day. The default is 00:00."
+                            description: "The time of day at which the floor ends. If that is not after start, it ends on the next day. The default is 00:00."
                             type: string
                             pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                           timeZone:
-                            description: "The time zone of the IANA database, such as Europe/Madrid. The default is UTC."
+                            description: "The IANA time zone of date, days, start and end, such as Europe/Madrid. The default is UTC."
                             type: string
                             maxLength: 64
                           minReplicas:
-                            description: "The least number of replicas."
+                            description: "The floor, in replicas. Set either this or times."
                             type: integer
                             format: int32
                             minimum: 1
                             maximum: 100000
                           times:
-                            description: "The multiple of the usual, which is what the forecast asks for."
+                            description: "The floor, as a multiple of what the forecast needs. For example, 3 prepares for three times the usual load. Set either this or minReplicas."
                             type: integer
                             format: int32
                             minimum: 2
                             maximum: 100
                     ignored:
-                      description: "Periods whose usage must not be learned from, such as an incident or a load test. Forecasts, training, the nightly tuning, live floors and guards treat them as not measured."
+                      description: "Periods that self-scaling must not learn from, such as an incident or a load test. Forecasts, training, the nightly tuning, real-time floors and the safety checks treat them as not measured."
                       type: array
                       maxItems: 20
                       x-kubernetes-list-type: map
@@ -421,7 +421,7 @@ spec:
                         required: [name, from, to]
                         properties:
                           name:
-                            description: "What happened, such as load test."
+                            description: "A name that says what happened, such as load test."
                             type: string
                             minLength: 1
                             maxLength: 63
@@ -431,32 +431,32 @@ spec:
                             maxLength: 35
                             pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
                           to:
-                            description: "The end of the period, in the same form."
+                            description: "The end of the period, in the same format as from."
                             type: string
                             maxLength: 35
                             pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
                     createHPA:
-                      description: "Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that autoscaler when the mode is no longer Auto. The default is false."
+                      description: "Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler. It deletes that HPA when the mode is no longer Auto. The default is false."
                       type: boolean
                     profile:
-                      description: "The name of the set of plugins that decides."
+                      description: "The name of the set of plugins that computes the floors. Two are built in: default, and classic, which keeps the formula of the original aerOS self-scaling."
                       type: string
                       minLength: 1
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     load:
-                      description: "The Prometheus query for the work that arrives, in items a second. Floors then follow it, and the autoscaler goes on scaling on its queue. It needs loadPerPod, and may read only the metrics that the administrator allows."
+                      description: "The Prometheus query for the rate at which work arrives, in items per second. Floors then follow this rate, while your autoscaler still scales on its queue. You must also set loadPerPod. The query may read only the metrics that the Helm value prometheus.loadMetrics allows."
                       type: string
                       minLength: 1
                       maxLength: 1024
                     loadPerPod:
-                      description: "The load that one pod serves, such as 2.5. It is a string, in the unit of load or else of the autoscaler's own metric. For that metric, the default is its target divided by 0.7."
+                      description: "The load that one pod can serve, such as 2.5. Write it as a string, in the unit of the load query or, without one, of the autoscaler's own metric. For the autoscaler's metric, the default is its target divided by 0.7."
                       type: string
                       minLength: 1
                       maxLength: 24
                       pattern: ^([1-9][0-9]{0,13}([.][0-9]{1,9})?|0[.]0{0,2}[1-9][0-9]{0,9})$
                     maxWait:
-                      description: "The time for which work may wait, such as 30s. A minute in which it waits longer is a bad minute. Without it, or at 0s, it is 1m for a queue, and other work must not wait."
+                      description: "The longest time that work may wait, such as 30s. A minute in which it waits longer counts as a bad minute. If it is unset or 0s, work in a queue may wait 1m, and other work must not wait."
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
@@ -464,23 +464,23 @@ spec:
                       - rule: "duration(self) >= duration('0s') && duration(self) <= duration('24h')"
                         message: must be from 0s to 24h
                     metricKind:
-                      description: "The meaning of the autoscaler's metrics other than CPU and memory. load: work that arrives, whatever the number of pods. queue: work that waits. By default, it follows from the type of the trigger, the form of its query, or the name of the metric."
+                      description: "The meaning of the autoscaler's metrics other than CPU and memory. load: arriving work, such as requests per second, which does not depend on the number of pods. queue: waiting work, such as the length of a queue. By default, it is inferred from the trigger's type, its query or the metric's name."
                       type: string
                       enum: [load, queue]
           status:
-            description: The state of the service and of its components.
+            description: The current state of the group and of each of its workloads.
             type: object
             properties:
               observedGeneration: {type: integer, format: int64}
               mode: {type: string, enum: ["Off", "Shadow", "Auto"]}
               lastForecast: {type: string, format: date-time}
-              movesFloors: {type: boolean, description: Whether the controller changes floors between two runs.}
-              summary: {type: string, description: 'The number of components that have a floor, and the number of components, such as 2/3.'}
-              replicas: {type: string, description: 'The floor of each component, such as web=5 db=1.'}
-              nextFloor: {type: string, description: 'The next floor that is announced for any component, such as 20 at Fri 18:00.'}
-              note: {type: string, description: 'What overrides the mode: a pause, another policy, or components in mode Auto.'}
+              movesFloors: {type: boolean, description: Whether the controller also changes floors between pipeline runs.}
+              summary: {type: string, description: 'How many of the workloads have a floor, such as 2/3 for two of three.'}
+              replicas: {type: string, description: 'The floor of each workload in replicas, such as web=5 db=1.'}
+              nextFloor: {type: string, description: 'The next scheduled floor of any workload in replicas, such as 20 at Fri 18:00.'}
+              note: {type: string, description: 'What overrides the mode: a pause, another policy, or individual workloads in mode Auto.'}
               names:
-                description: The workload that has, or had, the name of each component. No other workload gets its history.
+                description: The workload that each component name belongs to, or belonged to. This keeps another workload from inheriting its history.
                 type: array
                 items:
                   type: object
@@ -488,7 +488,7 @@ spec:
                   properties:
                     name: {type: string}
                     target: {type: string, description: 'The workload, such as Deployment/web.'}
-                    instance: {type: string, description: Its label app.kubernetes.io/instance.}
+                    instance: {type: string, description: The value of its label app.kubernetes.io/instance.}
               conditions:
                 type: array
                 x-kubernetes-list-type: map
@@ -515,17 +515,17 @@ spec:
                     mode: {type: string, enum: ["Off", "Shadow", "Auto"]}
                     target: {type: string, description: 'The workload, such as Deployment/web.'}
                     floor: {type: integer, format: int32, description: 'The minReplicas that the autoscaler has or, in mode Shadow, would have.'}
-                    applied: {type: boolean, description: Whether the floor is in force.}
-                    expires: {type: string, format: date-time}
+                    applied: {type: boolean, description: Whether the floor is set on the autoscaler.}
+                    expires: {type: string, format: date-time, description: 'When your own minReplicas is restored, unless a run renews the floor.'}
                     reason: {type: string, description: 'The reason for the floor, as one word such as FloorRaised.'}
                     message: {type: string}
-                    liveMessage: {type: string, description: 'The reading that asks for the floor, if that is a live floor in mode Shadow.'}
-                    warning: {type: string, description: 'Present if the forecast of the next day needs more than maxReplicas.'}
+                    liveMessage: {type: string, description: 'In mode Shadow, the measured usage that a real-time floor was computed from.'}
+                    warning: {type: string, description: 'Present if the next day needs more pods than maxReplicas allows.'}
                     budget: {type: string, description: 'Present while the budget limits the floors. It says what a larger budget would buy.'}
-                    readyForAuto: {type: boolean, description: 'True if the results of mode Shadow justify mode Auto.'}
+                    readyForAuto: {type: boolean, description: 'True if the results in mode Shadow justify switching to Auto.'}
                     promotion: {type: string, description: 'In mode Shadow, the evidence for mode Auto, or what is missing.'}
-                    advice: {type: string, description: 'Another target of the autoscaler that would be better, as a replay of the last week shows.'}
-                    nextFloor: {type: string, description: 'The next floor that is announced, such as 20 at Fri 18:00.'}
+                    advice: {type: string, description: 'Recommended settings for the autoscaler, from a simulation of the last week.'}
+                    nextFloor: {type: string, description: 'The next scheduled floor in replicas, such as 20 at Fri 18:00.'}
                     lastForecast: {type: string, format: date-time}
                     accuracy:
                       description: >-

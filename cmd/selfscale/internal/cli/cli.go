@@ -135,20 +135,22 @@ func newRoot(do *Commands, version string, console Console) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "selfscale",
 		Short: "Predictive autoscaling for Kubernetes",
-		Long: `selfscale learns how the CPU and memory usage of each service component moves
-and raises the floor under its HorizontalPodAutoscaler before a rise comes.
+		Long: `selfscale is the command line of self-scaling, a predictive autoscaler for Kubernetes. It forecasts
+each workload's load, and raises the minReplicas of its HorizontalPodAutoscaler (HPA) before the
+load arrives. That value is called the floor. In commands and output, a component is one workload,
+and a service is a group of workloads with one ScalingPolicy, not a Kubernetes Service.
 
-Try the demonstration first. It replays recorded usage and needs no cluster. Then let
-report say the same of your own services.
+Start with selfscale demo, which simulates recorded workloads and needs no cluster. Then run
+selfscale report to see the same for your own workloads.
 
-Some commands need an installation. Name its URL (--server), or connect to it through
-the API server of a kubeconfig (--context, --kubeconfig, --installed-in). With a link
-named kubectl-selfscale in the PATH, the program is also ` + "`kubectl selfscale`" + `. It
-then looks for the installation in kubectl's own cluster.`,
-		Example: `  # 16 recorded workloads with the HPA alone and with self-scaling
+Some commands need a running installation. Give its URL with --server, or reach it through your
+cluster with --context, --kubeconfig or --installed-in. If your PATH has a link to this program
+named kubectl-selfscale, you can also run it as ` + "`kubectl selfscale`" + `, which finds the
+installation in kubectl's current cluster.`,
+		Example: `  # compare the HPA alone with self-scaling, on 16 recorded workloads
   selfscale demo
 
-  # the same for your own workloads; it only reads
+  # do the same for your own workloads, without changing anything
   selfscale report
 
   # forecast your own usage, and plan the floors of the next day
@@ -166,8 +168,8 @@ then looks for the installation in kubectl's own cluster.`,
 		newVersion(version, console), newDemo(do.Demo, console), newReport(do.Report, console), newReplay(do.Replay, console), newServe(do.Serve, console), newRun(do.Run, console),
 		newForecast(do, console), newHistory(do, console), newBacktest(do.Backtest, console),
 		newServices(do, console), newManage(do, console), newPause(do, console), newResume(do, console), newRelease(do.Release, console),
-		newStart("train", "Train the models now", do, console),
-		newStart("infer", "Forecast and decide now", do, console),
+		newStart("train", "Train the forecasting models now", do, console),
+		newStart("infer", "Compute new forecasts and floors now", do, console),
 		newRuns(do, console), newDecisions(do, console), newExplain(do, console), newBalance(do, console), newDoctor(do.Doctor, console),
 		newEvent(do, console), newHold(do, console), newModels(do, console), newUI(do, console),
 	)

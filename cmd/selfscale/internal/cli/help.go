@@ -27,8 +27,8 @@ var groups = map[string]string{
 // setHelp groups the commands, and puts the flags that select an installation behind all others.
 func setHelp(root *cobra.Command) {
 	root.AddGroup(
-		&cobra.Group{ID: tryGroup, Title: "Try it, without a cluster:"},
-		&cobra.Group{ID: serviceGroup, Title: "Look after services:"},
+		&cobra.Group{ID: tryGroup, Title: "Try it, without installing anything:"},
+		&cobra.Group{ID: serviceGroup, Title: "Manage workloads:"},
 		&cobra.Group{ID: operateGroup, Title: "Operate an installation:"},
 	)
 	for _, c := range root.Commands() {

@@ -52,7 +52,7 @@ This page is generated from the help of the commands.
 	_, connection := splitFlags(named(root, "services").LocalFlags())
 	b.WriteString(`## Connection
 
-The commands that look after services or operate an installation need to find it. ` + "`kubectl selfscale`" + ` looks for it in
+The commands that manage workloads or operate an installation need to find it. ` + "`kubectl selfscale`" + ` looks for it in
 kubectl's own cluster. Otherwise, name it with these flags:
 
 `)

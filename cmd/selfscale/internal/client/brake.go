@@ -46,10 +46,10 @@ func pause(ctx context.Context, api *Connection, o cli.PauseOptions, c cli.Conso
 	if done, err := cli.WriteAnswer(c.Out, o.Output, p); done {
 		return err
 	}
-	state := "is resumed: its modes count again"
+	state := "is resumed: workloads in mode Auto get floors again"
 	switch {
 	case o.Paused:
-		state = "is paused: floors, targets and windows are being given back"
+		state = "is paused: the original autoscaler settings are being restored"
 	case p.Paused:
 		state = "stays paused with the whole installation, until selfscale resume --all"
 	}
