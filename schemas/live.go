@@ -52,6 +52,9 @@ type Rhythm struct {
 	HoursPeak float32 `json:"hoursPeak"`
 	DayPeak   float32 `json:"dayPeak"`
 	WeekPeak  float32 `json:"weekPeak"`
+	// EarlierPeak is the highest reading of the week before the last day, if DayPeak is far above it and may be
+	// an incident that is not yet known as one. Otherwise it is 0.
+	EarlierPeak float32 `json:"earlierPeak,omitempty"`
 	// HoursRise is the mean rise of the last four hours.
 	HoursRise float32 `json:"hoursRise"`
 	// Growth has rises relative to the usage before them: the mean of the last day, and the 0.5,

@@ -11,11 +11,13 @@
 package live
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/internal/incident"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/forecast/nowcast"
 	"github.com/self-scaling/self-scaling/internal/minute"
@@ -80,7 +82,7 @@ func (c *Nowcast) need(l *schemas.Live, price float64) Need {
 		return out // it may sleep
 	}
 	// Before a steep rise, the highest quantiles can be far above all that has ever come of it.
-	seen := float64(max(l.Rhythm.DayPeak, slices.Max(l.Rhythm.Highest[:])))
+	seen := float64(max(cmp.Or(l.Rhythm.EarlierPeak, l.Rhythm.DayPeak), slices.Max(l.Rhythm.Highest[:])))
 	most := min(l.MaxReplicas, replicas.Ceil(max(seen, replicas.NeedFactor*c.Usage), l.PerPod))
 	for n := min(replicas.Ceil(c.quantiles[0], l.PerPod), most); n <= most && float64(n) < least; n++ {
 		if cost := float64(n) + price*c.quantiles.Above(float64(n)*l.PerPod); cost < least {
@@ -206,6 +208,23 @@ func Allow(cpu *schemas.Series, price, perPod float64, maxReplicas int32) *schem
 	if !ok {
 		return nil
 	}
+	rhythm.EarlierPeak = earlierPeak(cpu, rhythm.DayPeak)
 	needed := replicas.Ceil(replicas.NeedFactor*float64(rhythm.WeekPeak), perPod)
 	return &schemas.Live{Metric: cpu.Metric, Price: price, PerPod: perPod, MaxReplicas: min(maxReplicas, needed), Rhythm: rhythm}
+}
+
+// earlierPeak returns [schemas.Rhythm.EarlierPeak]. Right after an incident, a nowcast fears its return, and
+// floors for that would spend the budget of the day.
+func earlierPeak(s *schemas.Series, dayPeak float32) float32 {
+	day := schemas.StepsPerDay(s.Step)
+	peak, known := 0., 0
+	for _, v := range s.Max[max(0, s.Len()-8*day):max(0, s.Len()-day)] {
+		if !math.IsNaN(v) {
+			peak, known = max(peak, v), known+1
+		}
+	}
+	if !incident.FarAbove(float64(dayPeak), peak, known/day) {
+		return 0
+	}
+	return float32(peak)
 }

@@ -73,6 +73,17 @@ func TestBeforeADailyStepTheFloorIsWhatTheStepNeeds(t *testing.T) {
 	}
 }
 
+func TestRightAfterAnIncidentNoFloorWaitsForItsReturn(t *testing.T) {
+	_, readings := week(.05, 300)
+	for i := len(readings) - 190; i < len(readings)-10; i++ {
+		readings[i] *= 15
+	}
+	l := live.Allow(schemas.SeriesOfMinutes(noon.AddDate(0, 0, -7), readings[:len(readings)-1]), 300, 1, 200)
+	if got := floor(l, readings); got < 10 || got > 16 {
+		t.Errorf("ten minutes after an incident, a usage of 9.3 pods has a floor of %d, want 10 to 16", got)
+	}
+}
+
 func TestWhatCannotBeTrustedGivesNoFloor(t *testing.T) {
 	l, good := week(.05, 300)
 	all := func(v float64) []float64 { return slices.Repeat([]float64{v}, 60) }

@@ -9,21 +9,24 @@ import (
 
 // BesideLive returns the part of a forecast that the planned floor covers where there are live floors. These
 // cover a burst for its minutes, where the planned floor would hold its pods for the whole bucket. So the peaks
-// of the rhythm's hour are lowered by the ratio of mean to peak that is usual for their bucket.
+// of the rhythm's hour are lowered by the ratio of mean to peak that is usual for their bucket. They also stay near
+// the highest peak of that bucket on earlier days: live floors follow an unusual load while it lasts, whereas a
+// planned floor would go on for half an hour after its end, and spend the budget of the day.
 func BesideLive(f *schemas.Forecast, r *schemas.Rhythm) *schemas.Forecast {
 	out := f
 	for b := range r.Means {
 		since := r.Start.Add(time.Duration(b) * schemas.DefaultStep).Sub(f.Origin)
 		share := float64(r.Means[b] / r.Peaks[b])
-		if f.Step != schemas.DefaultStep || since < 0 || int(since/f.Step) >= f.PeakSteps() || !(0 <= share && share < 1) {
+		if f.Step != schemas.DefaultStep || since < 0 || int(since/f.Step) >= f.PeakSteps() || !(0 <= share && share <= 1) {
 			continue
 		}
 		if out == f {
 			own := *f
 			own.Peaks, out = slices.Clone(f.Peaks), &own
 		}
-		for i := range f.Levels {
-			out.PeakRow(int(since / f.Step))[i] *= share
+		row := out.PeakRow(int(since / f.Step))
+		for i, peak := range row {
+			row[i] = min(peak*share, NeedFactor*float64(r.Highest[b]))
 		}
 	}
 	return out

@@ -39,6 +39,9 @@ func Find(s *schemas.Series) (found schemas.IgnoredPeriods) {
 	return slices.Compact(found)
 }
 
+// FarAbove reports whether a peak is high enough for an incident, beside the highest usage of some other days.
+func FarAbove(peak, usual float64, days int) bool { return days >= fewestDays && peak > farAbove*usual }
+
 // highest returns the index of the first highest value, or 0 if none is known.
 func highest(values []float64) (index int) {
 	top := math.Inf(-1)
