@@ -9,9 +9,9 @@ import (
 
 // BesideLive returns the part of a forecast that the planned floor covers where there are live floors. These
 // cover a burst for its minutes, where the planned floor would hold its pods for the whole bucket. So the peaks
-// of the rhythm's hour are lowered by the ratio of mean to peak that is usual for their bucket. They also stay near
-// the highest peak of that bucket on earlier days: live floors follow an unusual load while it lasts, whereas a
-// planned floor would go on for half an hour after its end, and spend the budget of the day.
+// of the rhythm's hour are lowered by the ratio of mean to peak that is usual for their bucket. On a day with an
+// incident, they also stay near the highest peak of that bucket on earlier days: live floors follow the incident
+// while it lasts, whereas a planned floor would go on for half an hour after its end, and spend the budget of the day.
 func BesideLive(f *schemas.Forecast, r *schemas.Rhythm) *schemas.Forecast {
 	out := f
 	for b := range r.Means {
@@ -26,7 +26,10 @@ func BesideLive(f *schemas.Forecast, r *schemas.Rhythm) *schemas.Forecast {
 		}
 		row := out.PeakRow(int(since / f.Step))
 		for i, peak := range row {
-			row[i] = min(peak*share, NeedFactor*float64(r.Highest[b]))
+			row[i] = peak * share
+			if r.EarlierPeak > 0 {
+				row[i] = min(row[i], NeedFactor*float64(r.Highest[b]))
+			}
 		}
 	}
 	return out

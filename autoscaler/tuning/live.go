@@ -25,8 +25,8 @@ func mayFollow(p *schemas.Policy, requests schemas.Requests) bool {
 
 // Prepare applies a choice to a candidate: see [Apply]. If the choice counts on live floors, it allows
 // them. If there can be none, for example because the controller may be dead, the candidate gets the
-// fallback of the choice and the user's own target. It keeps that target after a plateau, too. A
-// choice does not count if it was made for another load or capacity.
+// fallback of the choice and the user's own target. It keeps that target after a plateau or an
+// incident, too. A choice does not count if it was made for another load or capacity.
 func Prepare(k *framework.Candidate, c *schemas.Choice) {
 	load, metric := schemas.CPU, ""
 	if k.Requests[schemas.Custom] > 0 {
@@ -49,10 +49,16 @@ func Prepare(k *framework.Candidate, c *schemas.Choice) {
 		if k.Live == nil {
 			p = k.Policy
 			Apply(&p, c.WithoutLive())
+		} else if heldBack(k.Live) {
+			p.TunedTarget, p.TunedWindow = 0, 0
 		}
 	}
 	k.Policy = p
 }
+
+// heldBack reports whether floors stay below a peak of the last day, because it may have been an incident. If it
+// was none and returns, a target or a window that counts on floors would do harm.
+func heldBack(l *schemas.Live) bool { return l != nil && l.Rhythm.EarlierPeak > 0 }
 
 // reachable reports whether the advised target still fits a candidate, whose own target and
 // request may have changed since the choice.

@@ -89,6 +89,13 @@ func TestWithoutLiveFloorsTheFallbackApplies(t *testing.T) {
 	if k := prepared(func(k *framework.Candidate) { k.Policy.Mode = schemas.Shadow }); k.Live == nil || k.Policy.TunedTarget != .8 {
 		t.Errorf("in mode Shadow: %+v, want the same as in mode Auto", k.Policy)
 	}
+	incident := func(k *framework.Candidate) {
+		peaks := k.Series[schemas.CPU].Max
+		peaks[len(peaks)-2] *= 10
+	}
+	if k := prepared(incident); k.Live == nil || k.Policy.TunedTarget != 0 || k.Policy.TunedWindow != 0 {
+		t.Errorf("after an incident: %+v, want floors with the user's own target and window", k.Policy)
+	}
 	if k := prepared(func(k *framework.Candidate) { k.Requests[schemas.Custom] = 100 }); k.Live != nil || k.Policy.Choice != nil {
 		t.Errorf("with a custom metric: %+v, want no choice at all", k.Policy)
 	}

@@ -86,21 +86,24 @@ func (w *plateauWatch) add(cpu float64, ready int32, at time.Time) {
 	}
 }
 
-// override returns how a replay sets the target and the window of a setting. As in an installation, a
-// raised CPU target is restored while the pods are on a plateau.
-func (p *Past) override(s setting) replay.Override {
-	w := &p.Workload
+// override returns how a replay sets the target and the window of a setting. As in an installation, they are
+// restored while the pods are on a plateau under a raised CPU target, and while live floors are held back.
+func (r *Review) override(s setting) replay.Override {
+	w := &r.past.Workload
 	o := replay.Override{Target: s.target, Window: s.stabilization}
-	if s.target <= w.Target() || !p.follows() || p.KeepsWindow {
-		return o // self-scaling does not set that target, or does not see each minute
+	raised := s.target > w.Target()
+	if !raised && s.stabilization == 0 || !r.past.follows() || r.past.KeepsWindow {
+		return o // self-scaling does not set them, or does not see each minute
 	}
 	watch := plateauWatch{policy: &schemas.Policy{CPUUtilization: w.Target(), TunedTarget: s.target}, request: w.Requests[schemas.CPU]}
 	o.Suspended = func(m *replay.Minute) bool {
 		if watch.level != nil && m.Start.Sub(watch.level.At) >= plateauLasts {
 			watch.level = nil
 		}
-		watch.add(m.CPU+w.IdleCPU*float64(m.Ready), m.Ready, m.Start)
-		return watch.level != nil
+		if raised {
+			watch.add(m.CPU+w.IdleCPU*float64(m.Ready), m.Ready, m.Start)
+		}
+		return watch.level != nil || s.live > 0 && heldBack(r.made.sights[m.Start.Sub(r.start)/time.Minute].allowed)
 	}
 	return o
 }

@@ -122,7 +122,7 @@ func (r *Review) under(s setting, scheduled []int32, each func(*replay.Minute)) 
 	}
 	r.limited[s] = spent.limited
 	now, counted := 0, r.past.Ignored.Blank(r.alone, r.start, time.Minute)
-	_, err = replay.RunFunc(replay.Config{}, &w, r.past.override(s), r.start, len(planned), func(minute int) (int32, int32) {
+	_, err = replay.RunFunc(replay.Config{}, &w, r.override(s), r.start, len(planned), func(minute int) (int32, int32) {
 		now = minute
 		if math.IsNaN(counted[now]) {
 			return scheduled[now], 0
