@@ -84,6 +84,7 @@ func TestDefaultsFor500(t *testing.T) {
 		return eventually(func() error { return do("", *selfscale, "infer", "--wait", "--server=http://"+address) })
 	}
 
+	startMetricsAPI(t) // without it, a cycle that is due would keep trying, and other runs would wait for it
 	t.Cleanup(func() { showLogs(t, "selfscale") })
 	stop := serve("")
 	defer stop()

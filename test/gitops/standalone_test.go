@@ -97,11 +97,15 @@ func simulatePods(t *testing.T) {
 	check(t, json.Unmarshal([]byte(must(run("", "go", "-C", folder, "mod", "download", "-json", "sigs.k8s.io/kwok@v0.8.0"))), &module))
 	stages := filepath.Join(module.Dir, "kustomize", "stage")
 	t.Cleanup(daemon(*kwok, kubeconfig, "--manage-all-nodes", "--cidr=10.250.0.0/16", "--config="+stages+"/node/fast/node-initialize.yaml", "--config="+stages+"/pod/fast/pod-ready.yaml"))
+	check(t, do("# YAML, not JSON\n{apiVersion: v1, kind: Node, metadata: {name: kwok}}", "kubectl", "apply", "--filename=-"))
+	startMetricsAPI(t)
+}
+
+// startMetricsAPI serves the metrics API until the test ends.
+func startMetricsAPI(t *testing.T) {
 	metrics := httptest.NewTLSServer(http.HandlerFunc(serveMetrics))
 	t.Cleanup(metrics.Close)
-	manifests := fmt.Sprintf(`{apiVersion: v1, kind: Node, metadata: {name: kwok}}
----
-{apiVersion: v1, kind: Service, metadata: {name: metrics, namespace: default}, spec: {type: ExternalName, externalName: localhost}}
+	manifests := fmt.Sprintf(`{apiVersion: v1, kind: Service, metadata: {name: metrics, namespace: default}, spec: {type: ExternalName, externalName: localhost}}
 ---
 {apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: v1beta1.metrics.k8s.io}, spec: {group: metrics.k8s.io, version: v1beta1,
 groupPriorityMinimum: 100, versionPriority: 100, insecureSkipTLSVerify: true, service: {namespace: default, name: metrics, port: %d}}}
