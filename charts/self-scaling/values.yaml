@@ -78,7 +78,7 @@ discovery:
   # your Helm charts bring policies with the names of their services.
   policySuffix: ""
 # -- Namespaces whose workloads are managed. Empty means all namespaces but those whose names begin with
-# kube-. Then the chart makes ClusterRoles instead of Roles.
+# kube-. With an empty list the chart creates ClusterRoles, and otherwise Roles.
 watchNamespaces: []
 # -- Installs for a trial in which nothing can change. No account may write to an autoscaler or a
 # workload, no admission is installed, and mode Auto works like Shadow.
@@ -112,8 +112,8 @@ prometheus:
 # -- How much history the first run, and every run of the pipeline full, reads from Prometheus.
 backfill: 672h
 
-# Holidays and events. Training leaves out the hours that a calendar marks. They are forecast
-# from their earlier occurrences.
+# Holidays and events. The hours that a calendar marks are forecast from their earlier
+# occurrences, and not from usual days.
 # -- iCalendar files (RFC 5545). Each entry has the text (ics), or the name of a ConfigMap in the
 # namespace of the release (configMap) and its key (key). Without a key, all keys that end in
 # .ics count. service limits the calendar to one service. kind is holidays or events, if the
