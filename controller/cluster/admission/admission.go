@@ -19,8 +19,7 @@ import (
 
 // Keep changes an update of an autoscaler by a field manager, so that borrowed fields stay and the record
 // has the values that the user has sent. It never raises a field above what it was or what was sent,
-// whatever the annotations say. After the record has expired, it changes nothing, with the
-// exception of an update that only removes the minimum.
+// whatever the annotations say. After the record has expired, it changes nothing.
 func Keep(old, o *unstructured.Unstructured, manager string, now time.Time) {
 	keep(old, o, manager, now)
 }
@@ -37,7 +36,7 @@ func keep(old, o *unstructured.Unstructured, manager string, now time.Time) (war
 		return nil
 	}
 	expires, _ := time.Parse(time.RFC3339, before[cluster.AnnotationExpires])
-	if before[cluster.AnnotationFloor] == "" || !requestTime(o, now).Before(expires) || cluster.IsPaused(o) {
+	if before[cluster.AnnotationFloor] == "" || !now.Before(expires) || cluster.IsPaused(o) {
 		return nil
 	}
 	if loan.ScaleTarget(o) != loan.ScaleTarget(old) { // the floor is that of another workload
@@ -88,23 +87,4 @@ func keep(old, o *unstructured.Unstructured, manager string, now time.Time) (war
 	}
 	o.SetAnnotations(marks)
 	return warnings
-}
-
-// requestTime returns the time by which expiry is judged. The chart's policy has no clock, and takes the newest
-// time in managedFields. The API server notes none for an update that only removes minReplicaCount, so that
-// update counts as made at the time of the one before.
-func requestTime(o *unstructured.Unstructured, now time.Time) time.Time {
-	if loan.Floor.Live(o) >= 0 {
-		return now
-	}
-	var newest time.Time
-	for _, entry := range o.GetManagedFields() {
-		if entry.Time != nil && entry.Time.After(newest) {
-			newest = entry.Time.Time
-		}
-	}
-	if newest.IsZero() || newest.After(now) {
-		return now
-	}
-	return newest
 }
