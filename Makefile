@@ -170,7 +170,7 @@ test-versity: ## run the store's suite against Versity S3 Gateway, and compose.y
 test-ceiling: ## run the closed loop with 200 mixtures under one ceiling of cores (about 4 minutes)
 	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopUnderOneCeiling$$' ./cmd/selfscale/internal/serve -args -mixtures 200
 
-test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (about 15 minutes)
+test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (about 20 minutes)
 	$(MAKE) test-closed-loop LOOP='-mixtures 200'
 
 test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Prometheus (at most 2 hours)
