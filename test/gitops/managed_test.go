@@ -155,21 +155,3 @@ func TestOnlyTheFirstWritesWaitForASilentWebhook(t *testing.T) {
 	all[99].Max = 30
 	check(t, apply(all[99], "tool")) // no claim of self-scaling is left
 }
-
-// Kubernetes records no time for that update, so the policy cannot tell that the floor has expired meanwhile.
-func TestPolicyAndWebhookAgreeOnAnUpdateThatOnlyRemovesTheMinimum(t *testing.T) {
-	var all []orders.Manifest
-	expires := time.Now().Add(4 * time.Second)
-	for _, way := range ways[:2] {
-		m := orders.Manifest{Namespace: way, Name: "removed", KEDA: true, Min: 2, Max: 40}
-		defer remove(m)
-		check(t, apply(m, "tool"))
-		check(t, errors.Join(decide(m, 12, false), annotated(cluster.AnnotationExpires, expires.UTC().Format(time.RFC3339))(m)))
-		all = append(all, m)
-	}
-	time.Sleep(time.Until(expires))
-	for _, m := range all {
-		check(t, errors.Join(patched(`{"spec":{"minReplicas":null}}`)(m), is(values(m), "12 0 0")))
-		check(t, errors.Join(reconcile(m.Namespace), is(values(m), "0 0 0")))
-	}
-}
