@@ -95,7 +95,7 @@ func (c cluster) missing(ctx context.Context, tool string, values []string) erro
 	}
 	var lacks []error
 	if !slices.Contains(metrics.Status.Conditions, struct{ Type, Status string }{"Available", "True"}) {
-		lacks = append(lacks, errors.New("the metrics API is not available, and both your HPAs and self-scaling need it. Install metrics-server, and try again:\n"+metricsServerCommands(tool)))
+		lacks = append(lacks, errors.New("the metrics API is not available, and both your HPAs and self-scaling need it. If you have just installed metrics-server, try again in a minute. Otherwise install it:\n"+metricsServerCommands(tool)))
 	}
 	isDefault := func(class object) bool {
 		return class.Metadata.Annotations["storageclass.kubernetes.io/is-default-class"] == "true"

@@ -58,6 +58,15 @@ func (c *cluster) partImages(ctx context.Context) error {
 	})
 }
 
+// gatewayImage imports an image of Versity S3 Gateway, with the shell that examples/s3/versitygw.yaml needs.
+func (c *cluster) gatewayImage(ctx context.Context) error {
+	if err := c.box.build(ctx, []tool{versityGateway}); err != nil {
+		return err
+	}
+	busybox := "COPY --from=" + imageName("busybox") + " /bin/busybox "
+	return c.importParts(ctx, []part{{versityGateway.name, c.box.path(versityGateway), busybox + "/bin/sh\n" + busybox + "/bin/mkdir\nENV PATH=/bin"}})
+}
+
 // importParts builds and imports images. An image that was made of the same program is
 // left alone.
 func (c *cluster) importParts(ctx context.Context, parts []part) error {

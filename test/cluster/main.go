@@ -12,6 +12,7 @@
 //	go run ./test/cluster kwok    # build what simulates nodes, and print its path
 //	go run ./test/cluster keda    # add KEDA, with its metrics server and webhook
 //	go run ./test/cluster model   # add the image of a simulated vLLM
+//	go run ./test/cluster versitygw  # add an image of Versity S3 Gateway
 //	go run ./test/cluster prometheus  # fetch Debian's Prometheus and VictoriaMetrics, and print a PATH with them
 //	go run ./test/cluster nginx   # fetch the nginx of Debian, and print its folder
 //	go run ./test/cluster kill D  # kill one of the daemons, as kubelet, for tests of faults
@@ -58,7 +59,7 @@ func main() {
 
 func runCommand(ctx context.Context, args []string) error {
 	if len(args) == 0 || args[0] != "path" && len(args) != map[bool]int{true: 2, false: 1}[args[0] == "kill"] {
-		return errors.New("usage: cluster up|images|reproduce|build|path [PROGRAM...]|kwok|keda|model|prometheus|nginx|kill DAEMON|node|down|env|kubeconfig|explain")
+		return errors.New("usage: cluster up|images|reproduce|build|path [PROGRAM...]|kwok|keda|model|versitygw|prometheus|nginx|kill DAEMON|node|down|env|kubeconfig|explain")
 	}
 	c, err := newCluster(os.Getenv("ARGO"))
 	if err != nil {
@@ -85,6 +86,8 @@ func runCommand(ctx context.Context, args []string) error {
 		return c.installKEDA(ctx)
 	case "model":
 		return c.toolImages(ctx, modelServer)
+	case "versitygw":
+		return c.gatewayImage(ctx)
 	case "prometheus":
 		dir, err := c.box.servers(ctx)
 		if err == nil {
@@ -112,7 +115,7 @@ func runCommand(ctx context.Context, args []string) error {
 		_, err := fmt.Println(c.kubeconfig())
 		return err
 	}
-	return fmt.Errorf("unknown command %q: it is one of up, images, reproduce, build, path, kwok, keda, model, prometheus, nginx, kill, node, down, env, kubeconfig, explain", args[0])
+	return fmt.Errorf("unknown command %q: it is one of up, images, reproduce, build, path, kwok, keda, model, versitygw, prometheus, nginx, kill, node, down, env, kubeconfig, explain", args[0])
 }
 
 // A cluster is where the cluster's parts are.
