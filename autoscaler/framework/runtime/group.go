@@ -46,6 +46,14 @@ func (r *Result) fitFloor() {
 	}
 }
 
+// reserveMoves takes room for the planned floors of a decision. They come before the live floors of all workloads, which
+// may never be needed. Since they reach beyond the next run, that run finds the room for a rise free.
+func (r *Result) reserveMoves() {
+	planned := *r.Decision
+	planned.Live = nil
+	r.grant(replicas.Top(&planned))
+}
+
 // fitLaterFloors limits the planned and the live floors that may follow a decision.
 func (r *Result) fitLaterFloors() {
 	d := r.Decision

@@ -112,6 +112,11 @@ func (s *Session) Permit(ctx context.Context, results []Result) {
 		r.fitFloor()
 		r.book(r.Decision.MinReplicas)
 	}
+	for _, i := range s.queue {
+		if r := &results[i]; !r.interrupted(ctx) {
+			r.reserveMoves()
+		}
+	}
 	for _, i := range s.queue { // all decided floors come before those that may follow
 		if r := &results[i]; !r.interrupted(ctx) {
 			r.lookAtRoom()

@@ -31,9 +31,13 @@ func shareCeilings(known *catalog.Catalog) {
 	}
 }
 
-// highestFloor returns the highest one of the present and the planned floors of an autoscaler, or 0.
+// highestFloor returns the highest one of the present and the planned floors of an autoscaler, or 0. The floor of
+// a ScalingEvent is outside the ceilings.
 func highestFloor(a *cluster.Autoscaler) int32 {
-	highest, _, _ := a.Floor()
+	var highest int32
+	if a.Event() == "" {
+		highest, _, _ = a.Floor()
+	}
 	for _, m := range a.Decided() {
 		highest = max(highest, m.MinReplicas)
 	}

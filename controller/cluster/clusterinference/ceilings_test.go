@@ -3,6 +3,7 @@ package clusterinference_test
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -79,4 +81,37 @@ func TestAFloorThatCannotBeLoweredKeepsItsRoom(t *testing.T) {
 	in.server.Fail = nil
 	run(3, 2, 2)
 	run(4, 2, 18)
+}
+
+// Without the scheduled floor, the first workload would reserve four of the six spare pods for live floors.
+func TestAPlannedRiseComesBeforeTheLiveFloorsOfOthers(t *testing.T) {
+	in := afterANight(t, withLiveFloors)
+	in.setDefaults("[{maxAddedCores: 15}]")
+	all := in.decided(1, "mode: Auto, components: [{name: web, announced: [{name: sale, start: '08:35', end: '10:00', minReplicas: 18}]}]")
+	if api, web := replicas.Top(&all[0]), all[1].FloorAt(now.Add(36*time.Minute)); all[1].MinReplicas != 14 || api != 16 || web != 18 {
+		t.Errorf("api may go up to %d, and web from %d to %d; want 16, and from 14 to 18", api, all[1].MinReplicas, web)
+	}
+}
+
+func TestTheFloorOfAnEventTakesNoRoomFromOthers(t *testing.T) {
+	in := afterANight(t, schemas.Outcome{Quantile: .9})
+	in.setDefaults("[{maxAddedCores: 12}]")
+	api := in.decided(1, "mode: Auto, components: [{name: web, mode: Shadow}]")[0]
+	client, err := cluster.NewClient(in.server.Config())
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := client.SharedAutoscalers(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	i := slices.IndexFunc(all.All(), func(a *cluster.Autoscaler) bool { return a.Object.GetName() == "api" })
+	sale := bind.EventFloor{Component: api.Component, Autoscaler: all.All()[i], Replicas: 30, Event: "default/sale", Until: now.Add(time.Hour)}
+	if _, err := bind.NewKeeper(client).SetEventFloors(t.Context(), all, now.Add(time.Minute), []bind.EventFloor{sale}); err != nil {
+		t.Fatal(err)
+	}
+	in.wantFloors(30, 2)
+	if web := in.decided(2, "mode: Auto")[1]; web.MinReplicas != 14 {
+		t.Errorf("the floor of web is %d, want 14: %s", web.MinReplicas, web.Message)
+	}
 }
