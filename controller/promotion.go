@@ -63,6 +63,8 @@ func (p *promotions) judge(ctx context.Context, now time.Time) error {
 		v := p.evidence.Judge(t, now)
 		if v.Ready && t.Entry == "" {
 			v.Message += " No entry of the defaults promotes it, so set its mode yourself."
+		} else if v.Ready && t.ReadOnly {
+			v.Message += " It is promoted once you upgrade the installation with --set readOnly=false."
 		} else if v.Ready {
 			if err := p.promote(ctx, t, v.Message); err != nil {
 				failures = append(failures, err)

@@ -39,8 +39,8 @@ func TestOnlyAReadyComponentWithAnEntryIsPromoted(t *testing.T) {
 	now := time.Date(2026, 3, 16, 1, 0, 0, 0, time.UTC)
 	store := artifact.New(membucket.New(nil), artifact.Options{})
 	cluster, table := &shadowCluster{}, daily.Table{Day: now.Truncate(day).Add(-day)}
-	for _, name := range []string{"frozen", "manual", "new", "web"} {
-		trial := promotion.Trial{ID: schemas.ComponentID{Service: "shop", Component: name}, Days: 1, Protection: "balanced", Budget: .5}
+	for _, name := range []string{"frozen", "manual", "new", "web", "readonly"} {
+		trial := promotion.Trial{ID: schemas.ComponentID{Service: "shop", Component: name}, Days: 1, Protection: "balanced", Budget: .5, ReadOnly: name == "readonly"}
 		if name != "manual" {
 			trial.Entry = "defaults[0]"
 		}

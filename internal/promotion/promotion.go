@@ -32,6 +32,8 @@ type Trial struct {
 	Budget     float64
 	// Obstacle says why mode Auto could write no floor. It is empty if it could.
 	Obstacle string
+	// ReadOnly means that the installation writes no floors, so a promotion has to wait.
+	ReadOnly bool
 }
 
 // Verdict says whether a component is ready for mode Auto.

@@ -33,14 +33,14 @@ func (cl *Cluster) findTrials(found []*cluster.Component, policies cluster.Polic
 		if r.Promoting == nil && !replacing && cluster.Promotion(policy, c.ID.Component) != "" {
 			outdated = append(outdated, c.ID)
 		}
-		if r.Policy.Mode != schemas.Shadow {
+		if r.Policy.Mode != schemas.Shadow || policies.Withheld(c) != "" {
 			continue
 		}
 		auto := r.Policy
 		auto.Mode = schemas.Auto
 		t := promotion.Trial{
 			ID: c.ID, Days: promotion.DefaultDays, Protection: auto.Protection, Budget: auto.BudgetShare(),
-			Obstacle: cmp.Or(c.Target.Hindrance(), c.Unscaled(&auto)),
+			Obstacle: cmp.Or(c.Target.Hindrance(), c.Unscaled(&auto)), ReadOnly: c.ReadOnly,
 		}
 		if e := r.Promoting; e != nil {
 			t.Days, t.Entry = e.PromotionDays(), e.Source()

@@ -75,3 +75,19 @@ func TestAVerdictStaysInTheStatusOverARestart(t *testing.T) {
 		f.restartWith(t, "")
 	}
 }
+
+func TestAReadOnlyInstallationJudgesOnlyWhatIsSetToShadow(t *testing.T) {
+	f := start(t, workload("shop", "web", "")+policy("shop", "budget: 20")+workload("mail", "sender", "")+policy("mail", "mode: Auto"))
+	client, err := cluster.NewClient(f.server.Config())
+	if err != nil {
+		t.Fatal(err)
+	}
+	client.ReadOnly = true
+	opts := clusterstate.Options{Clock: f.clock}
+	withDefaults(t, afterThreeDays)(&opts)
+	f.Cluster = clusterstate.New(client, opts)
+	f.discover()
+	if got := f.Trials(); len(got) != 1 || got[0].ID != id("web") || !got[0].ReadOnly {
+		t.Errorf("the trials are %+v, want only that of web, which has to wait", got)
+	}
+}
