@@ -8,6 +8,9 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
+// storeGrace is how long a new controller leaves the policies' status as it is while it cannot read the store.
+const storeGrace = 5 * time.Minute
+
 // components is the turn that discovers components and publishes their state. It returns the time of
 // the next change of a floor.
 func (c *Controller) components(ctx context.Context, now time.Time) (next time.Time, err error) {
@@ -34,6 +37,9 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 			x.Live = &live
 		}
 		s := state(x, f.decisions[x.ID], f.accuracy[x.ID], now)
+		if !f.known && s.Reason == schemas.InsufficientData {
+			s.Message = "the controller cannot read the store, so it does not know which floor is needed; its log has the cause"
+		}
 		if s.LastForecast.IsZero() {
 			s.LastForecast = before[s.ID].LastForecast
 		}
@@ -64,8 +70,14 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		c.kick("store")
 	}
 	c.metrics.observe(states, now)
-	// Before the store is read, the decisions are unknown. The published states are
+	if c.firstLook.IsZero() {
+		c.firstLook = now
+	}
+	// Before the store is read, the decisions are unknown. For some minutes, the published states are
 	// then better than new ones.
+	if !f.known && now.Sub(c.firstLook) < storeGrace {
+		return next, nil
+	}
 	if f.known {
 		c.tell(before, after)
 		c.mu.Lock()
@@ -77,11 +89,11 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		if len(on) > 0 {
 			c.kick("runs")
 		}
-		written, err := c.config.Cluster.Publish(ctx, states)
-		c.metrics.published(written)
-		if err != nil {
-			return next, fmt.Errorf("publish: %w", err)
-		}
+	}
+	written, err := c.config.Cluster.Publish(ctx, states)
+	c.metrics.published(written)
+	if err != nil {
+		return next, fmt.Errorf("publish: %w", err)
 	}
 	return next, nil
 }

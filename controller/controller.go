@@ -126,6 +126,7 @@ type Controller struct {
 	ledger     balance.Ledger
 	missing    missing                           // belongs to the task components
 	shortSince map[schemas.ComponentID]time.Time // the same, see [State.noteShortfall]
+	firstLook  time.Time                         // the same: when it first found the components
 	balanced   time.Time
 	// followers belong to the task live.
 	followers map[schemas.ComponentID]*follower

@@ -1,12 +1,15 @@
 package controller_test
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/prometheus/common/expfmt"
 
 	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -123,4 +126,22 @@ func TestAShortfallHasASeriesUntilItsDecisionExpires(t *testing.T) {
 	w.clock.Step(time.Hour)
 	w.turn("components")
 	same(t, "series after an hour", 0, testutil.CollectAndCount(m, name))
+}
+
+// The alert SelfScalingWebhookFails reads this series.
+func TestAFailedCheckOfAdmissionIsCounted(t *testing.T) {
+	m := controller.NewMetrics(2)
+	w := newWorld(t, func(c *controller.Config) {
+		c.Metrics = m
+		c.Admission = func(context.Context) error { return errors.New("the webhook does not answer") }
+	})
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan struct{})
+	go func() { w.Controller.Run(ctx); close(done) }()
+	await(t, "the failure to be counted", func() bool {
+		text, err := testutil.CollectAndFormat(m, expfmt.TypeTextPlain, "selfscaling_controller_turns_total")
+		return err == nil && strings.Contains(string(text), `selfscaling_controller_turns_total{result="error",task="admission"} 1`)
+	})
+	cancel()
+	<-done
 }

@@ -187,3 +187,19 @@ func TestAPolicyIsReadyOnlyWhileItsFloorsHold(t *testing.T) {
 		})
 	}
 }
+
+func TestAPolicyDoesNotStayReadyWhileANewControllerCannotReadTheStore(t *testing.T) {
+	s := newShop(t)
+	s.publish(func(d *schemas.Decision) { d.Applied, d.Pending, d.MinReplicas = true, false, 3 })
+	s.turn("store")
+	same(t, "Ready at first", scaled, s.ready())
+	s.world = newWorld(t, func(c *controller.Config) {
+		c.Cluster = clusterstate.New(s.client, clusterstate.Options{Clock: c.Clock})
+	})
+	s.storeDown = true
+	same(t, "Ready after the restart", scaled, s.ready())
+	s.at("12:05")
+	if got := s.ready(); !strings.HasPrefix(got, "False ") || !strings.Contains(got, "cannot read the store") {
+		t.Errorf("after five minutes, Ready is %s", got)
+	}
+}

@@ -10,9 +10,9 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// mostLiveWrites limits the autoscalers that one call of [SetLiveFloors] writes, because other work
-// shares the limit of requests.
-const mostLiveWrites = 400
+// mostLiveWrites limits the autoscalers that one call of [SetLiveFloors] writes, so that it ends within
+// half a minute at [QPS].
+const mostLiveWrites = 2000
 
 // SetLiveFloors writes the live floors that have changed, the largest rises first. A component without
 // an entry has none. It writes only to autoscalers where a run has allowed that, and leaves those to

@@ -211,13 +211,13 @@ func TestAnAutoscalerThatKeepsFailingWaits(t *testing.T) {
 	f.has("afterwards", "2 60 60")
 }
 
-// One call writes at most 400 live floors.
+// One call writes at most 2,000 live floors.
 func TestTheLargestRisesComeFirst(t *testing.T) {
 	f := start(t, workload("Deployment", both)+userHPA)
 	f.live = &schemas.Live{MaxReplicas: 8}
 	f.mustBind(2, now)
 	scalers, floors := f.autoscalers(), map[schemas.ComponentID]schemas.LiveFloor{web: {Replicas: 8}}
-	for i := range 400 {
+	for i := range 2000 {
 		o, id := f.hpa().Object, schemas.ComponentID{Namespace: "default", Service: "shop", Component: fmt.Sprint("a", i)}
 		marks := o.GetAnnotations()
 		marks[cluster.AnnotationComponent], floors[id] = id.String(), schemas.LiveFloor{Replicas: 3}

@@ -294,7 +294,7 @@ func (cl *Cluster) SetLiveFloors(ctx context.Context, now time.Time, floors map[
 	if err != nil {
 		return 0, err
 	}
-	return bind.SetLiveFloors(ctx, cl.client, scalers, now, floors)
+	return bind.SetLiveFloors(ctx, cl.quick, scalers, now, floors)
 }
 
 // wishes has the policies, or the error of reading them.
@@ -407,6 +407,9 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 	written, errs := 0, []error{ensured}
 	for _, u := range updates {
 		if written == cl.opts.Writes {
+			if u.important { // it need not wait for the next minute
+				cl.change()
+			}
 			break
 		}
 		yielded, err := cl.client.Yield(ctx, u.policy)
