@@ -491,8 +491,8 @@ standalone:
   resources:
     # -- The resource requests of the standalone pod.
     requests: {cpu: 50m, memory: 64Mi}
-    # -- The resource limits of the standalone pod.
-    limits: {memory: 128Mi}
+    # -- The resource limits of the standalone pod. The default is enough for a hundred workloads.
+    limits: {memory: 256Mi}
   serviceAccount:
     # -- Name of an existing ServiceAccount for the standalone pod. By default, the chart creates one.
     name: ""

@@ -45,7 +45,7 @@ func TestStandalone(t *testing.T) {
 	spec := usersOwn(r.specs(t))
 	claim := r.volume(t)
 	installed := time.Now()
-	r.install(t, "mode=standalone", "prometheus.url="+url, "backfill=240h", "standalone.persistence.existingClaim="+claim)
+	r.install(t, "mode=standalone", "prometheus.url="+url, "backfill=240h", "standalone.resources.limits.memory=128Mi", "standalone.persistence.existingClaim="+claim)
 	pod := "pod/" + r.name + "-standalone-0"
 	raised := func() error {
 		if got := r.get(t, "hpa/web-0", "{.spec.minReplicas}"); got == "1" {
@@ -80,7 +80,7 @@ func TestStandalone(t *testing.T) {
 			t.Errorf("the container was started again %s times: %s", got, r.get(t, pod, "{.status.containerStatuses[0].lastState}"))
 		}
 		peak := r.memoryPeak(t, pod)
-		const most = 128 << 20 // what the chart gives it
+		const most = 128 << 20 // half of what the chart gives it
 		t.Logf("FIGURE standalone: %d components, training included: at most %.0f MiB resident, the program's own pages included, of %s", components, float64(peak)/(1<<20), r.get(t, pod, "{.spec.containers[0].resources.limits.memory}"))
 		if peak > most {
 			t.Errorf("%d bytes were resident, at most %d may be", peak, most)
