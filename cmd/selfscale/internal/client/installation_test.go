@@ -56,6 +56,20 @@ func TestServices(t *testing.T) {
 	}
 }
 
+func TestServicesWarnsWhileTheStoreIsDown(t *testing.T) {
+	var log bytes.Buffer
+	_, err := ask(t, map[string]string{
+		"GET /v1/components": `{"items": []}`,
+		"GET /v1/status":     `{"store": {"ok": false, "since": "2026-03-16T08:00:00Z", "message": "connection refused"}}`,
+	}, func(o cli.ServerOptions, c cli.Console) error {
+		c.Log = &log
+		return services(o, c)
+	})
+	if got := log.String(); err != nil || !strings.Contains(got, "may be outdated: connection refused") {
+		t.Errorf("%q (%v), want a warning with the cause", got, err)
+	}
+}
+
 func TestManage(t *testing.T) {
 	answers := map[string]string{
 		"GET /v1/policies/shop/cart":   `{}`,
