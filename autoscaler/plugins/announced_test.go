@@ -48,13 +48,13 @@ func TestAnAnnouncedFloorHolds(t *testing.T) {
 		{"as a multiple of the forecast", at(12, 0, sale), nil, 9, schemas.FloorRaised, "at least 9 (3 times the usual), announced: sale, until 00:00 UTC; "},
 		{"the highest of all", at(16, 0, sale, friday), nil, 20, schemas.FloorRaised, evening},
 
-		{"without a forecast", at(16, 0, friday), func(c *framework.Candidate) { c.Series = nil }, 20, schemas.FloorAnnounced, evening + "its pods request none"},
+		{"without a forecast", at(16, 0, friday), func(c *framework.Candidate) { c.Series = nil }, 20, schemas.FloorAnnounced, evening + "no usage of its pods"},
 		{"after a long gap", at(16, 0, friday), func(c *framework.Candidate) {
 			for i := range day + 1 {
 				c.Series[schemas.CPU].Mean[2*day-1-i] = math.NaN()
 			}
 		}, 20, schemas.FloorAnnounced, evening + "the newest sample is 24h15m0s old"},
-		{"but no multiple of nothing", at(12, 0, sale), func(c *framework.Candidate) { c.Series = nil }, 2, schemas.NoRequests, "its pods request none"},
+		{"but no multiple of nothing", at(12, 0, sale), func(c *framework.Candidate) { c.Series = nil }, 2, schemas.InsufficientData, "no usage of its pods"},
 		{"not in mode Off", at(16, 0, friday), func(c *framework.Candidate) { c.Policy.Mode = schemas.Off }, 2, schemas.NotManaged, "the mode is Off"},
 		{"not where somebody else scales", at(16, 0, friday), func(c *framework.Candidate) {
 			c.Series, c.Target = nil, &framework.Target{Kind: "Deployment", Name: "web", Scalable: true, Conflict: "two autoscalers"}

@@ -66,10 +66,16 @@ func (Requests) Name() string { return RequestsName }
 
 // Filter rejects a component without a request.
 func (Requests) Filter(_ context.Context, _ *framework.CycleState, c *framework.Candidate) *framework.Status {
+	measured, requested := false, false
 	for _, r := range schemas.Resources() {
 		if c.Series[r] != nil && c.Requests[r] > 0 {
 			return nil
 		}
+		measured = measured || c.Series[r] != nil
+		requested = requested || c.Requests[r] > 0
+	}
+	if requested && !measured {
+		return rejected(schemas.InsufficientData, "no usage of its pods has been stored yet")
 	}
 	return rejected(schemas.NoRequests, "its pods request none of the resources that are measured")
 }

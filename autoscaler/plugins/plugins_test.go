@@ -69,6 +69,7 @@ func TestFilters(t *testing.T) {
 
 		{"a request", plugins.RequestsName, "", nil, ""},
 		{"no requests", plugins.RequestsName, "", func(c *framework.Candidate) { c.Requests = nil }, schemas.NoRequests},
+		{"a request, and no usage yet", plugins.RequestsName, "", func(c *framework.Candidate) { c.Series = nil }, schemas.InsufficientData},
 		{"a request of 0", plugins.RequestsName, "", func(c *framework.Candidate) { c.Requests[schemas.CPU] = 0 }, schemas.NoRequests},
 		{"a request for what is not measured", plugins.RequestsName, "", func(c *framework.Candidate) { c.Requests = schemas.Requests{schemas.Memory: 1} }, schemas.NoRequests},
 
