@@ -44,7 +44,7 @@ demo: ## show on recorded usage what self-scaling saves, into OUT=selfscale-demo
 	$(GO) run ./cmd/selfscale/demo --out $(OUT)
 
 build: ## build all binaries into bin/, kubectl's plugin among them
-	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ $(dir $(wildcard ./cmd/*/main.go))
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ $(dir $(wildcard ./cmd/*/main.go))
 	ln -sf selfscale bin/kubectl-selfscale
 	ln -sf selfscale bin/kubectl_complete-selfscale
 
