@@ -9,10 +9,10 @@ import (
 )
 
 type balanceInput struct {
-	Namespace string    `query:"namespace" maxLength:"63" doc:"The namespace, or - for components without one"`
+	Namespace string    `query:"namespace" maxLength:"63" doc:"The namespace, or - for workloads without one"`
 	Service   string    `query:"service" maxLength:"63"`
 	Component string    `query:"component" maxLength:"63"`
-	Day       time.Time `query:"day" doc:"Any time of the day whose components are listed. The default is the last day"`
+	Day       time.Time `query:"day" doc:"Any time of the day whose workloads are listed. The default is the last day"`
 	wire.Page
 }
 

@@ -23,7 +23,7 @@ type descriptions struct{ v31, v30 []byte }
 func (s *Server) describe(api huma.API) (*descriptions, error) {
 	o := api.OpenAPI()
 	o.Info.Title = "self-scaling"
-	o.Info.Description = "Predictive autoscaling for Kubernetes. Operations with the tag original have the paths and answers of the system that self-scaling replaces. Each GET that changes nothing is answered to HEAD, too."
+	o.Info.Description = "Predictive autoscaling for Kubernetes. A floor is the minReplicas that self-scaling sets on an autoscaler. A component is one workload, and a service is a group of workloads with one ScalingPolicy. Operations with the tag original have the paths and answers of the system that self-scaling replaces. Each GET that changes nothing also accepts HEAD."
 	o.Info.License = &huma.License{Name: "Apache-2.0", URL: "https://www.apache.org/licenses/LICENSE-2.0"}
 	o.Servers = []*huma.Server{{URL: "/"}}
 	o.Tags = []*huma.Tag{

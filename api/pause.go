@@ -31,7 +31,7 @@ func (s *Server) addPause(api huma.API) {
 	for _, x := range []struct {
 		method, id, summary string
 		paused              bool
-	}{{http.MethodPut, "pause", "Give back everything, and pause", true}, {http.MethodDelete, "resume", "End the pause of", false}} {
+	}{{http.MethodPut, "pause", "Restore the original autoscaler settings, and pause", true}, {http.MethodDelete, "resume", "End the pause of", false}} {
 		set := func(ctx context.Context, p *wire.ServicePath) (*pauseOutput, error) {
 			if p.Namespace == wire.NoNamespace {
 				p.Namespace = ""

@@ -68,7 +68,7 @@ type servicePolicyOutput struct {
 }
 
 type componentPolicyOutput struct {
-	ETag string `header:"ETag" doc:"The version of the settings of the component and its service"`
+	ETag string `header:"ETag" doc:"The version of the settings of the workload and its service"`
 	Body wire.ComponentPolicy
 }
 

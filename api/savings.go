@@ -21,8 +21,8 @@ import (
 // SavingsChoice says which savings a caller wants. Its name is exported for huma alone.
 type SavingsChoice struct {
 	Days      int          `query:"days" minimum:"1" maximum:"90" default:"30" doc:"The number of UTC days, of which today is the last"`
-	By        string       `query:"by" enum:"namespace,service" default:"service" doc:"What an item is"`
-	Namespace string       `query:"namespace" maxLength:"63" doc:"The namespace, or - for components without one"`
+	By        string       `query:"by" enum:"namespace,service" default:"service" doc:"Whether the savings are summed up by namespace or by service"`
+	Namespace string       `query:"namespace" maxLength:"63" doc:"The namespace, or - for workloads without one"`
 	Service   string       `query:"service" maxLength:"63"`
 	Mode      schemas.Mode `query:"mode" enum:"Shadow,Auto" doc:"Only the items of this mode"`
 }

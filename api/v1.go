@@ -100,7 +100,7 @@ func (s *Server) addV1(api huma.API) {
 	huma.Register(api, answering[wire.ModelLine](api, read("/v1/models/line", "list-accepted-models", "The list of accepted models: trainings and rollbacks, the newest first", "models")), s.listModelLine)
 	s.addModels(api)
 	huma.Register(api, filtered("/v1/accuracy", "get-accuracy", "The errors of the forecasts", "models"), s.getAccuracy)
-	huma.Register(api, filtered("/v1/balance", "get-balance", "What self-scaling has changed, by day", "components"), s.getBalance)
+	huma.Register(api, filtered("/v1/balance", "get-balance", "The bad minutes and replica-hours of each day, with self-scaling and with the autoscalers alone", "components"), s.getBalance)
 	huma.Register(api, read("/v1/pipelines", "list-pipelines", "The pipelines", "runs"), s.listPipelines)
 	s.addSavings(api)
 	s.addLogin()
@@ -356,7 +356,7 @@ func (s *Server) getHistory(ctx context.Context, has wire.Conditional, at place,
 
 type decisionsInput struct {
 	wire.Conditional
-	Namespace string    `query:"namespace" maxLength:"63" doc:"The namespace, or - for components without one"`
+	Namespace string    `query:"namespace" maxLength:"63" doc:"The namespace, or - for workloads without one"`
 	Service   string    `query:"service" maxLength:"63"`
 	Component string    `query:"component" maxLength:"63"`
 	Reason    string    `query:"reason" maxLength:"63" example:"FloorRaised"`
@@ -448,7 +448,7 @@ func (s *Server) listModelLine(ctx context.Context, in *modelLineInput) (*encode
 }
 
 type accuracyInput struct {
-	Sort string `query:"sort" enum:"name,error" default:"name" doc:"The order of the components: by name, or the largest errors, relative to repeating the day before, first"`
+	Sort string `query:"sort" enum:"name,error" default:"name" doc:"The order of the workloads: by name, or the largest errors, relative to repeating the day before, first"`
 	wire.Page
 }
 

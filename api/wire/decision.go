@@ -15,33 +15,33 @@ type Decision struct {
 	Run              string                 `json:"run,omitempty" doc:"The run that made the decision"`
 	Policy           *Policy                `json:"policy,omitempty" doc:"The policy at that time"`
 	Profile          string                 `json:"profile,omitempty" doc:"The set of plugins that made the decision"`
-	Replay           string                 `json:"replay,omitempty" doc:"What a replay of the last days shows, if the quantile was chosen by one"`
-	Advice           string                 `json:"advice,omitempty" doc:"Another target of the autoscaler that would be better, as that replay shows"`
-	AdviceCommand    string                 `json:"adviceCommand,omitempty" doc:"The shell command that sets that target; absent if there is no advice, or if the target is not that of a HorizontalPodAutoscaler in a namespace"`
+	Replay           string                 `json:"replay,omitempty" doc:"The results of the nightly tuning, which simulates the last days with and without floors; absent if it did not choose the quantile"`
+	Advice           string                 `json:"advice,omitempty" doc:"A recommended target or scale-down stabilization window for the autoscaler, with its simulated results; absent if the present ones are best"`
+	AdviceCommand    string                 `json:"adviceCommand,omitempty" doc:"The shell command that applies the recommendation; absent if there is none, or if it is not for a HorizontalPodAutoscaler in a namespace"`
 	Formula          string                 `json:"formula,omitempty" doc:"The formula from usage to replicas; absent means quantile"`
 	Model            string                 `json:"model,omitempty" doc:"SHA-256 of the model; absent if the forecasts came without one"`
-	Histories        map[string]Grade       `json:"histories,omitempty" doc:"For each resource, what its history allows"`
+	Histories        map[string]Grade       `json:"histories,omitempty" doc:"For each resource, how much history there is, and which forecasters can use it"`
 	Forecasters      map[string]string      `json:"forecasters,omitempty" doc:"The forecaster of the first hours, for each resource"`
-	Mixtures         []Mixture              `json:"mixtures,omitempty" doc:"The weights of forecasters, if several take part in a forecast"`
-	From             time.Time              `json:"from" doc:"The start of the window whose highest demand the floor must serve"`
-	To               time.Time              `json:"to" doc:"The end of that window"`
+	Mixtures         []Mixture              `json:"mixtures,omitempty" doc:"The weights of the forecasters, if a forecast combines several"`
+	From             time.Time              `json:"from" doc:"The start of the period whose highest load the floor must serve"`
+	To               time.Time              `json:"to" doc:"The end of that period"`
 	Demands          []Demand               `json:"demands,omitempty" doc:"The number of replicas that each resource needs"`
 	Clamps           []Clamp                `json:"clamps,omitempty" doc:"The limits that were applied, in order"`
 	PreviousReplicas *int32                 `json:"previousReplicas,omitempty" doc:"The floor before this decision; absent in the first decision"`
 	PreviousSince    *time.Time             `json:"previousSince,omitempty" doc:"The time when that floor was first set"`
-	MinReplicas      int32                  `json:"minReplicas" doc:"The floor: the highest one until the next decision. Without a usable forecast, it is the operator's own minReplicas"`
-	Moves            []Move                 `json:"moves,omitempty" doc:"The floors until the decision expires, in the order of time, if the controller changes the floor between runs"`
-	Live             *Live                  `json:"live,omitempty" doc:"Present if the controller may raise the floor by the usage of the last minutes"`
-	Memory           *PodMemory             `json:"memory,omitempty" doc:"Which part of the memory counts; absent if memory takes no part, or if the number of pods is unknown"`
-	Plateau          *Plateau               `json:"plateau,omitempty" doc:"Present while the autoscaler keeps its own target, because the pods went flat under a raised one"`
+	MinReplicas      int32                  `json:"minReplicas" doc:"The highest planned floor until the next decision, in replicas. Without a usable forecast, it is your own minReplicas"`
+	Moves            []Move                 `json:"moves,omitempty" doc:"The floors until the decision expires, the earliest first, if the controller changes the floor between runs"`
+	Live             *Live                  `json:"live,omitempty" doc:"The terms of real-time floors; absent unless the controller may raise the floor from the latest usage"`
+	Memory           *PodMemory             `json:"memory,omitempty" doc:"How much of the memory usage depends on the load; absent if the floor does not depend on memory, or if the number of pods is unknown"`
+	Plateau          *Plateau               `json:"plateau,omitempty" doc:"Present while your own CPU target is restored, because the pods' usage stayed flat under a higher one, as if they could not use more"`
 	Shortage         *Shortage              `json:"shortage,omitempty" doc:"Present if the forecast of the next day needs more pods than maxReplicas"`
 	Incidents        schemas.IgnoredPeriods `json:"incidents,omitempty" doc:"The periods that are not learned from, because their usage was far above all other days"`
 	IdleCPU          float64                `json:"idleCPU,omitempty" doc:"The cores that a pod was seen to use without load, which the training leaves out"`
 	Budget           *Budget                `json:"budget,omitempty" doc:"The state of the budget; absent if the pods were never measured, and in a summary unless it limits the floors"`
-	MaxReplicas      int32                  `json:"maxReplicas" doc:"The ceiling"`
+	MaxReplicas      int32                  `json:"maxReplicas" doc:"The highest floor that the policy allows, in replicas"`
 	Reason           schemas.Reason         `json:"reason" doc:"The reason, as a code" example:"FloorRaised"`
 	Message          string                 `json:"message,omitempty" doc:"The reason, as a sentence"`
-	Expires          time.Time              `json:"expires" doc:"The time when the operator's own minReplicas returns, unless a run renews the floor"`
+	Expires          time.Time              `json:"expires" doc:"The time at which your own minReplicas is restored, unless a run renews the floor"`
 	Applied          bool                   `json:"applied" doc:"Whether the floor was written to the cluster"`
 	Pending          bool                   `json:"pending,omitempty" doc:"Whether the run could not write the floor, so that the controller goes on trying"`
 	HeldUntil        time.Time              `json:"heldUntil,omitzero" required:"false" doc:"With the reason TrafficCollapsed, the time until which the floor does not fall"`
@@ -51,20 +51,20 @@ type Decision struct {
 type Demand struct {
 	Resource        schemas.Resource  `json:"resource" enum:"cpu,memory,custom"`
 	Metric          string            `json:"metric,omitempty" doc:"The name of the metric, if the resource is custom" example:"http_requests"`
-	Statistic       schemas.Statistic `json:"statistic" doc:"The statistic of the bucket: its mean or its highest reading" enum:"mean,peak"`
-	Level           float64           `json:"level" doc:"The level of the quantile that the floor covers: the probability that the usage is enough in the time that counts"`
-	BucketLevel     float64           `json:"bucketLevel,omitempty" doc:"The level at which the forecast of the whole bucket has that usage, if only a part of the bucket counts"`
+	Statistic       schemas.Statistic `json:"statistic" doc:"The statistic of the interval: its mean or its highest reading" enum:"mean,peak"`
+	Level           float64           `json:"level" doc:"The quantile that the floor covers, from 0 to 1: the probability that the real usage stays below usage during the period of the decision"`
+	BucketLevel     float64           `json:"bucketLevel,omitempty" doc:"The quantile that usage has in the forecast of the whole interval; absent unless the decision covers only a part of that interval"`
 	Usage           float64           `json:"usage" doc:"The value of that quantile, in cores, bytes, or the unit of the metric"`
-	Bucket          time.Time         `json:"bucket" doc:"The start of its bucket"`
+	Bucket          time.Time         `json:"bucket" doc:"The start of its interval"`
 	Request         float64           `json:"request" doc:"The request of one pod, in cores or bytes, or the value of the metric that the autoscaler wants for each pod"`
 	Utilization     float64           `json:"utilization" doc:"The target usage of a pod, as a share of its request"`
-	UtilizationFrom string            `json:"utilizationFrom,omitempty" doc:"The source of that share: default, policy, formula, or the component's own autoscaler, and for a peak also headroom of the target or CPU limit; absent in old records" example:"HorizontalPodAutoscaler/web"`
+	UtilizationFrom string            `json:"utilizationFrom,omitempty" doc:"The source of that share: default, policy, formula, or the workload's own autoscaler, and for a peak also headroom of the target or CPU limit; absent in old records" example:"HorizontalPodAutoscaler/web"`
 	Replicas        int32             `json:"replicas" doc:"ceil(usage / (request x utilization)), or the result of another formula"`
 }
 
 // Grade says what the history of one resource allows.
 type Grade struct {
-	Stage   string  `json:"rung" enum:"none,day,bank,network,week,full" doc:"Which forecasters can take part"`
+	Stage   string  `json:"rung" enum:"none,day,bank,network,week,full" doc:"Which forecasters the history is long enough for: none, day (repeating yesterday), bank (statistical models), network (neural network), week or full"`
 	Days    float64 `json:"days" doc:"The length of the history, in days"`
 	Valid   float64 `json:"valid" doc:"The share of the last week that was measured"`
 	Stale   bool    `json:"stale,omitempty" doc:"Whether the newest measurement is too old"`
@@ -82,16 +82,16 @@ type Mixture struct {
 
 // PodMemory says how the memory of a component depends on its pods and on its work.
 type PodMemory struct {
-	Own     float64 `json:"own" doc:"What each pod holds whatever the load, in bytes"`
-	PerCore float64 `json:"perCore,omitempty" doc:"What comes with the work, in bytes for each core of the CPU demand"`
+	Own     float64 `json:"own" doc:"The memory that each pod holds without load, in bytes"`
+	PerCore float64 `json:"perCore,omitempty" doc:"The memory that the load adds, in bytes for each core of CPU usage"`
 }
 
 // Shortage is a demand that maxReplicas pods cannot serve.
 type Shortage struct {
 	Replicas  int32     `json:"replicas" doc:"The highest number of pods that is needed"`
-	Allowed   int32     `json:"allowed" doc:"maxReplicas"`
+	Allowed   int32     `json:"allowed" doc:"The maxReplicas that limits them"`
 	From      time.Time `json:"from" doc:"The first time at which more are needed than allowed"`
-	Announced string    `json:"announced,omitempty" doc:"The announced floor that needs them; absent if the forecast does"`
+	Announced string    `json:"announced,omitempty" doc:"The scheduled floor that needs them; absent if the forecast does"`
 }
 
 // Budget is the state of a component's budget.
@@ -105,10 +105,10 @@ type Budget struct {
 	Message     string    `json:"message,omitempty" doc:"Present while the budget limits the floors: says so, and what a larger one would buy"`
 
 	Recent     float64   `json:"recent" doc:"The mean number of pods that the autoscaler alone would have had in the newest minutes"`
-	Usual      float64   `json:"usual" doc:"The same over about a day"`
+	Usual      float64   `json:"usual" doc:"The mean number of pods that the autoscaler alone would have had over about a day"`
 	Quietest   float64   `json:"quietest,omitempty" doc:"The lowest value of usual in about a week, which sets the size of the reserve"`
 	QuietestAt time.Time `json:"quietestAt,omitzero" doc:"The time of that value"`
-	Minutes    int       `json:"minutes" doc:"The number of minutes behind usual, up to a day"`
+	Minutes    int       `json:"minutes" doc:"The number of minutes that the field usual is computed from, up to a day"`
 	Surplus    int32     `json:"surplus,omitempty" doc:"The number of pods that floors had added an hour before until"`
 	Hottest    PodUsage  `json:"hottest,omitzero" doc:"The highest CPU usage of one pod in about a week"`
 }
@@ -121,28 +121,28 @@ type PodUsage struct {
 
 // Plateau is a CPU usage that pods may be unable to exceed.
 type Plateau struct {
-	Cores float64   `json:"cores" doc:"The usage of one pod"`
-	At    time.Time `json:"at" doc:"When it went flat"`
+	Cores float64   `json:"cores" doc:"The CPU usage of one pod, in cores"`
+	At    time.Time `json:"at" doc:"The time at which the usage stayed flat"`
 }
 
 // Live has the terms of live floors.
 type Live struct {
-	Price       float64 `json:"price" doc:"The price of a bad minute, in minutes of one pod"`
+	Price       float64 `json:"price" doc:"The pod-minutes that avoiding one bad minute is worth"`
 	PerPod      float64 `json:"perPod" doc:"The load that one pod serves, in cores or in the unit of the metric"`
-	MaxReplicas int32   `json:"maxReplicas" doc:"The highest live floor"`
-	Metric      string  `json:"metric,omitempty" doc:"The load that live floors follow; absent for the CPU usage"`
-	Models      uint64  `json:"models,omitempty" doc:"The number of the entry of the models that has the trained weights in use; absent if the pretrained ones are"`
+	MaxReplicas int32   `json:"maxReplicas" doc:"The highest real-time floor"`
+	Metric      string  `json:"metric,omitempty" doc:"The load that real-time floors follow; absent for the CPU usage"`
+	Models      uint64  `json:"models,omitempty" doc:"The number of the accepted models whose trained weights are in use; absent if the pretrained ones are"`
 }
 
 // LiveFloor is a floor from the usage of the last minutes.
 type LiveFloor struct {
-	Replicas int32  `json:"replicas" doc:"The number of replicas; 0 if there is no live floor at present"`
+	Replicas int32  `json:"replicas" doc:"The number of replicas; 0 if there is no real-time floor at present"`
 	Message  string `json:"message,omitempty" doc:"The reason"`
 }
 
 // Move is a change of the floor between two decisions.
 type Move struct {
-	From        time.Time `json:"from" doc:"The time from which the floor holds, until the next one"`
+	From        time.Time `json:"from" doc:"The time from which the floor applies, until the next one"`
 	MinReplicas int32     `json:"minReplicas"`
 }
 
@@ -157,7 +157,7 @@ type Rise struct {
 type Plan struct {
 	From        time.Time `json:"from" doc:"The time of the first floor"`
 	StepSeconds int       `json:"stepSeconds" doc:"The time between two floors, in seconds" example:"900"`
-	MinReplicas []int32   `json:"minReplicas" nullable:"false" doc:"The floors, in the order of time"`
+	MinReplicas []int32   `json:"minReplicas" nullable:"false" doc:"The floors, the earliest first"`
 }
 
 // Clamp is one limit on the way from the forecast to the floor.

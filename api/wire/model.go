@@ -18,11 +18,11 @@ type Model struct {
 	To          time.Time `json:"to" doc:"The end of the training data"`
 	Seed        uint64    `json:"seed"`
 	WeightsSum  string    `json:"weightsSum,omitempty" doc:"SHA-256 of the network's weights; absent if no network was accepted"`
-	Trained     bool      `json:"trained,omitempty" doc:"Whether a training has made these weights for quarter hours; otherwise they are the pretrained ones"`
+	Trained     bool      `json:"trained,omitempty" doc:"Whether a training has made these weights for 15-minute forecasts; otherwise they are the pretrained ones"`
 	Verdict     string    `json:"verdict" doc:"The reason why the network was accepted or rejected"`
 	Examples    int       `json:"examples"`
-	Loss        *float64  `json:"loss,omitempty" doc:"Mean pinball loss of the network over the newest day, which is not part of the training, in units of the bank's mean absolute error"`
-	BankLoss    *float64  `json:"bankLoss,omitempty" doc:"The loss of the bank alone, in the same units"`
+	Loss        *float64  `json:"loss,omitempty" doc:"Mean pinball loss of the network over the newest day, which is not part of the training, in units of the mean absolute error of the statistical models"`
+	BankLoss    *float64  `json:"bankLoss,omitempty" doc:"The loss of the statistical models alone, in the same units"`
 	Series      int       `json:"series" doc:"The number of series that the model was tested on"`
 }
 
@@ -35,16 +35,16 @@ type ModelList struct {
 	Hold           bool      `json:"hold,omitempty" doc:"Whether later trainings do not replace the models"`
 	Items          []Model   `json:"items" nullable:"false"`
 	Until          time.Time `json:"until,omitzero" doc:"The end of the training data"`
-	Learned        *Learned  `json:"learned,omitempty" doc:"What the network for real-time floors has learned; absent if it was trained for no component"`
+	Learned        *Learned  `json:"learned,omitempty" doc:"What the network for real-time floors has learned; absent if it was trained for no workload"`
 	Stale
 }
 
 // Learned says what the network for real-time floors has learned from the minutes of the components.
 type Learned struct {
-	Components int      `json:"components" doc:"The number of components that it is trained for"`
+	Components int      `json:"components" doc:"The number of workloads that it is trained for"`
 	Trained    int      `json:"trained" doc:"The number of those that use trained weights of their own; the others use the pretrained ones"`
-	Accepted   int      `json:"accepted" doc:"The number of components whose weights this training has improved"`
-	Gain       *float64 `json:"gain,omitempty" doc:"The share by which trained weights have a lower loss than the pretrained ones on hours that no training has seen, as a median over the components that use them"`
+	Accepted   int      `json:"accepted" doc:"The number of workloads whose weights this training has improved"`
+	Gain       *float64 `json:"gain,omitempty" doc:"The share by which trained weights have a lower loss than the pretrained ones on hours that no training has seen, as a median over the workloads that use them"`
 }
 
 // ModelEntry is an entry of the list of accepted models: a training or a rollback that
@@ -58,13 +58,13 @@ type ModelEntry struct {
 	CodeVersion    string     `json:"codeVersion" doc:"The version of the program that trained the models"`
 	Seed           uint64     `json:"seed"`
 	Shards         int        `json:"shards"`
-	Networks       int        `json:"networks" doc:"The number of shards whose network for quarter hours is a trained one, and not the pretrained one"`
-	Learned        *Learned   `json:"learned,omitempty" doc:"What the network for real-time floors has learned; absent if it was trained for no component"`
-	Components     int        `json:"components" doc:"The number of components that the models were tested on"`
+	Networks       int        `json:"networks" doc:"The number of shards whose network for 15-minute forecasts is a trained one, and not the pretrained one"`
+	Learned        *Learned   `json:"learned,omitempty" doc:"What the network for real-time floors has learned; absent if it was trained for no workload"`
+	Components     int        `json:"components" doc:"The number of workloads that the models were tested on"`
 	Examples       int        `json:"examples"`
 	Steps          int        `json:"steps" doc:"The number of steps of the training"`
-	Loss           *float64   `json:"loss,omitempty" doc:"Mean pinball loss of the networks over the newest day, which is not part of the training, in units of the bank's mean absolute error"`
-	BankLoss       *float64   `json:"bankLoss,omitempty" doc:"The loss of the bank alone, in the same units"`
+	Loss           *float64   `json:"loss,omitempty" doc:"Mean pinball loss of the networks over the newest day, which is not part of the training, in units of the mean absolute error of the statistical models"`
+	BankLoss       *float64   `json:"bankLoss,omitempty" doc:"The loss of the statistical models alone, in the same units"`
 	RolledBackFrom string     `json:"rolledBackFrom,omitempty" doc:"The run whose models a rollback replaced; absent if the entry is from a training"`
 	Reason         string     `json:"reason,omitempty" doc:"The reason for the rollback"`
 	At             *time.Time `json:"at,omitempty" doc:"The time of the request for the rollback"`
@@ -100,18 +100,18 @@ type RolledBack struct {
 // Accuracy compares the errors of the forecasts with those of repeating the day before.
 type Accuracy struct {
 	Basis      string              `json:"basis" enum:"backtest,realised" doc:"backtest: the errors of a model on the newest day, which is not part of its training. realised: the errors of the forecasts that were served. For each hour of a UTC day, the newest forecast from data before that hour counts"`
-	Points     []AccuracyPoint     `json:"points" nullable:"false" doc:"One point for each day or training, in the order of time"`
-	Components []ComponentAccuracy `json:"components" nullable:"false" doc:"The components of the newest point"`
+	Points     []AccuracyPoint     `json:"points" nullable:"false" doc:"One point for each day or training, the earliest first"`
+	Components []ComponentAccuracy `json:"components" nullable:"false" doc:"The workloads of the newest point"`
 	Judged     int                 `json:"judged" doc:"The number of series of the newest point that can be compared, on all pages"`
 	Closer     int                 `json:"closer" doc:"The number of those whose forecasts were closer than repeating the day before"`
-	Next       string              `json:"next,omitempty" doc:"Cursor of the next page of components; absent on the last"`
+	Next       string              `json:"next,omitempty" doc:"Cursor of the next page of workloads; absent on the last"`
 	Stale
 }
 
 // AccuracyPoint sums up one day or training.
 type AccuracyPoint struct {
 	Time   time.Time `json:"time"`
-	Ratio  float64   `json:"ratio" doc:"The mean absolute error divided by that of seasonal naive, as the geometric mean of all series. Below 1, the forecasts are better"`
+	Ratio  float64   `json:"ratio" doc:"The mean absolute error divided by that of repeating the day before, as the geometric mean of all series. Below 1, the forecasts are better"`
 	Series int       `json:"series" doc:"The number of series"`
 }
 
@@ -121,7 +121,7 @@ type ComponentAccuracy struct {
 	Resource   schemas.Resource `json:"resource" enum:"cpu,memory,custom"`
 	Forecaster string           `json:"forecaster" doc:"The forecaster whose forecast was used"`
 	MAE        float64          `json:"mae" doc:"The mean absolute error of the median, in cores, bytes, or the unit of the metric"`
-	Naive      float64          `json:"naive" doc:"The mean absolute error of seasonal naive"`
+	Naive      float64          `json:"naive" doc:"The mean absolute error of repeating the day before"`
 	Accuracy   *int32           `json:"accuracy,omitempty" minimum:"0" maximum:"100" doc:"100 x (1 - mae / mean usage), at least 0, in percent, as in the status of a ScalingPolicy; absent if it is unknown, as for a backtest"`
 }
 

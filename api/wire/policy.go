@@ -12,7 +12,7 @@ type Settings = schemas.Settings
 // absent member leaves it unchanged.
 type ComponentPolicy struct {
 	ID       ComponentID `json:"id"`
-	Settings Settings    `json:"settings" doc:"The settings of this component"`
+	Settings Settings    `json:"settings" doc:"The settings of this workload"`
 	Service  Settings    `json:"service" doc:"The settings of its service"`
 	Policy   Policy      `json:"policy" doc:"The resulting policy, with all defaults filled in"`
 }
@@ -21,8 +21,8 @@ type ComponentPolicy struct {
 type ServicePolicy struct {
 	Namespace  string              `json:"namespace,omitempty"`
 	Service    string              `json:"service"`
-	Settings   Settings            `json:"settings" doc:"The settings of all its components"`
-	Components map[string]Settings `json:"components" nullable:"false" doc:"The settings of single components, by name"`
+	Settings   Settings            `json:"settings" doc:"The settings of all its workloads"`
+	Components map[string]Settings `json:"components" nullable:"false" doc:"The settings of single workloads, by name"`
 }
 
 // Pause is the state of a pause.

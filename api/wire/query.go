@@ -46,7 +46,7 @@ type OfResource struct {
 
 // Stretch chooses a stretch of time.
 type Stretch struct {
-	From  time.Time `query:"from" doc:"The start of the first bucket. The default is one day before to"`
-	To    time.Time `query:"to" doc:"The end of the last bucket, at most 31 days after from. The default is now"`
+	From  time.Time `query:"from" doc:"The start of the first interval. The default is one day before to"`
+	To    time.Time `query:"to" doc:"The end of the last interval, at most 31 days after from. The default is now"`
 	Alone bool      `query:"alone" doc:"Whether to add the replicas that the autoscaler alone would have had, and the floor of each minute"`
 }

@@ -50,7 +50,7 @@ type Step struct {
 type Workflow struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	UIURL     string `json:"uiUrl,omitempty" doc:"The address of the workflow on Argo's page; absent if the installation does not know that page"`
+	UIURL     string `json:"uiUrl,omitempty" doc:"The address of the workflow in Argo's web UI; absent if the installation does not know its address"`
 }
 
 // RunList is a page of runs, the newest first.

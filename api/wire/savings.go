@@ -10,10 +10,10 @@ import (
 type Savings struct {
 	From    time.Time     `json:"from" doc:"The start of the first UTC day. The last one is today"`
 	Prices  *Prices       `json:"prices,omitempty" doc:"The prices of the costs; absent if none are set"`
-	Auto    SavingsSum    `json:"auto" doc:"The days in mode Auto: what has happened, and what the autoscalers alone would have done"`
-	Shadow  SavingsSum    `json:"shadow" doc:"The days in mode Shadow: what mode Auto would have done, and what has happened"`
-	Days    []SavingsDay  `json:"days" nullable:"false" doc:"The days of which anything is known, the oldest first"`
-	Items   []SavingsItem `json:"items" nullable:"false" doc:"The namespaces or services, in the order of their names. One that had both modes is there twice"`
+	Auto    SavingsSum    `json:"auto" doc:"The days in mode Auto: what really happened, compared with a simulation of the autoscalers alone"`
+	Shadow  SavingsSum    `json:"shadow" doc:"The days in mode Shadow: a simulation of mode Auto, compared with what really happened"`
+	Days    []SavingsDay  `json:"days" nullable:"false" doc:"The days that have results, the oldest first"`
+	Items   []SavingsItem `json:"items" nullable:"false" doc:"The namespaces or services, sorted by name. One that had both modes is there twice"`
 	Total   int           `json:"total" doc:"The number of items on all pages"`
 	Next    string        `json:"next,omitempty" doc:"Cursor of the next page of items; absent on the last"`
 	Loading bool          `json:"loading,omitempty" doc:"Whether the server has just started, and has not read the oldest days yet"`
@@ -44,10 +44,10 @@ type SavingsItem struct {
 
 // SavingsSum adds up days of components. What is unknown is absent.
 type SavingsSum struct {
-	KnownDays    int         `json:"knownDays" doc:"The number of days of which anything is known"`
-	BadMinutes   *Comparison `json:"badMinutes,omitempty" doc:"The minutes in which a component needs more than its Ready pods serve"`
-	ReplicaHours *Comparison `json:"replicaHours,omitempty" doc:"The hours of all pods"`
-	PodStarts    *Comparison `json:"podStarts,omitempty" doc:"By how much the number of pods rises from minute to minute, added up"`
+	KnownDays    int         `json:"knownDays" doc:"The number of days that have results"`
+	BadMinutes   *Comparison `json:"badMinutes,omitempty" doc:"The number of minutes in which the load of a workload is more than its Ready pods can serve"`
+	ReplicaHours *Comparison `json:"replicaHours,omitempty" doc:"The replica-hours. A replica-hour is one pod for one hour"`
+	PodStarts    *Comparison `json:"podStarts,omitempty" doc:"The number of pod starts, counted as the increases of the number of pods from one minute to the next"`
 	Cost         *Comparison `json:"cost,omitempty" doc:"The price of what the pods request; absent without prices"`
 	Incomplete   bool        `json:"incomplete,omitempty" doc:"Whether podStarts and cost leave out days that an earlier version has recorded"`
 }

@@ -7,7 +7,7 @@ type Status struct {
 	Component string    `json:"component" example:"self-scaling"`
 	Version   string    `json:"version"`
 	Now       time.Time `json:"now" doc:"The server's clock"`
-	Speed     float64   `json:"speed" doc:"The speed of that clock: 1, except in a simulation. 0 means that it stands still"`
+	Speed     float64   `json:"speed" doc:"How many times faster than real time that clock runs: 1, except in a simulation. 0 means that it is stopped"`
 	Simulated bool      `json:"simulated,omitempty" doc:"Whether cluster and clock are simulated, as in a demonstration"`
 	User      string    `json:"user,omitempty" doc:"The name of the caller; absent if the server does not ask for it"`
 	SignedIn  bool      `json:"signedIn,omitempty" doc:"Whether the caller is known by a login, and not by a token"`
@@ -15,8 +15,8 @@ type Status struct {
 	Freshness Freshness `json:"freshness"`
 	Store     Store     `json:"store"`
 	// Components counts the components by their mode.
-	Components map[string]int `json:"components" nullable:"false" doc:"The number of components in each mode"`
-	Paused     *bool          `json:"paused,omitempty" doc:"Whether the whole installation is paused; absent if it cannot be"`
+	Components map[string]int `json:"components" nullable:"false" doc:"The number of workloads in each mode"`
+	Paused     *bool          `json:"paused,omitempty" doc:"Whether the whole installation is paused; absent if this server has no pause"`
 
 	ScalingEvents bool `json:"scalingEvents,omitempty" doc:"Whether the server has the routes of ScalingEvents"`
 
