@@ -15,7 +15,7 @@ import (
 type listComponentsInput struct {
 	wire.Conditional
 	Choice
-	Offset int `query:"offset" minimum:"0" maximum:"10000000" doc:"The number of components to leave out at the beginning. A cursor is better where components come and go"`
+	Offset int `query:"offset" minimum:"0" maximum:"10000000" doc:"The number of workloads to leave out at the beginning. A cursor is better where workloads come and go"`
 	wire.Page
 }
 

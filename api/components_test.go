@@ -206,6 +206,13 @@ func TestHead(t *testing.T) {
 	}
 }
 
+func TestARefusalOfOnlyUnknownNamesListsThemInTheHeader(t *testing.T) {
+	got := do(t, newShop(t), call{"POST", "/v1/services", ofJSON, `{"services":[{"name":"zoo","managed":true}]}`})
+	if names := got.header.Get("Self-Scaling-Unknown-Names"); got.status != 400 || names != "zoo" {
+		t.Errorf("answered with %d and the header %q, want 400 and zoo", got.status, names)
+	}
+}
+
 func TestUnknownNamesAreSkippedAndNamed(t *testing.T) {
 	w := newShop(t)
 	got := do(t, w, call{"POST", "/v1/services", ofJSON, `{"services":[{"name":"shop","managed":true,"serviceComponents":[{"name":"web","managed":true},{"name":"cache","managed":true}]},{"name":"zoo","managed":true}]}`})
@@ -252,6 +259,25 @@ func TestAFloorThatIsGoneIsToldOf(t *testing.T) {
 		w.Refresh(t)
 		if c := read[wire.Component](t, w, "/v1/components/prod/shop/web"); c.FloorLost != tt.want {
 			t.Errorf("minReplicas is %d instead of %d after %s: floorLost is %t", tt.least, d.MinReplicas, tt.read, c.FloorLost)
+		}
+	}
+}
+
+func TestAFloorIsNotLostBeforeTheAutoscalerIsReadAgainAfterASlowRun(t *testing.T) {
+	ids := []schemas.ComponentID{apitest.Shop("web")}
+	w, set := apitest.New(t, ids), apitest.Set(ids, apitest.Now)
+	d := &set.Decisions[0]
+	d.Applied, d.Reason = true, schemas.FloorRaised
+	published := d.Time.Add(5 * time.Minute)
+	w.Clock.SetTime(published)
+	if _, _, err := forecasts.Write(t.Context(), w.Store, "1.0.0", set, nil); err != nil {
+		t.Fatal(err)
+	}
+	for _, since := range []time.Duration{-30 * time.Second, 30 * time.Second} {
+		w.Services.Scaled(d.Component, d.MinReplicas-1, published.Add(since))
+		w.Refresh(t)
+		if c := read[wire.Component](t, w, "/v1/components/prod/shop/web"); c.FloorLost != (since > 0) {
+			t.Errorf("the autoscaler was read %s after the run: floorLost is %t", since, c.FloorLost)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (s *Server) fulfil(ctx context.Context, h http.Header, wanted []wish) error
 		policies, unknown, err = s.wished(s.known(ctx), wanted)
 		return policies, err
 	})
-	if err == nil && len(unknown) > 0 {
+	if len(unknown) > 0 {
 		names := strings.Join(unknown, ", ")
 		said = append(said, "skipped because they are unknown: "+names)
 		h.Set(skippedHeader, url.QueryEscape(names))
@@ -118,7 +118,7 @@ func (s *Server) wished(k *known, wanted []wish) (out []ServicePolicy, unknown [
 		manage(&p.ServicePolicy, names, automatic, w)
 	}
 	if len(unknown) > 0 && len(changed) == 0 {
-		return nil, nil, badRequest(msgUnknownNames + strings.Join(unknown, ", "))
+		return nil, unknown, badRequest(msgUnknownNames + strings.Join(unknown, ", "))
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(changed), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
 		out = append(out, *changed[key])

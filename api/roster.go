@@ -43,11 +43,11 @@ type facts struct {
 // Choice says which components a caller wants, and in which order. Its name is exported for
 // huma alone.
 type Choice struct {
-	Namespace string       `query:"namespace" maxLength:"63" doc:"The namespace, or - for components without one"`
+	Namespace string       `query:"namespace" maxLength:"63" doc:"The namespace, or - for workloads without one"`
 	Service   string       `query:"service" maxLength:"63"`
 	Mode      schemas.Mode `query:"mode" enum:"Off,Shadow,Auto"`
 	Search    string       `query:"search" maxLength:"200" doc:"A part of the name namespace/service/component, in any case"`
-	State     string       `query:"state" enum:"raised,attention" doc:"raised: the floor is above the operator's own minReplicas. attention: no decision could be made as it should, or maxReplicas will be too low"`
+	State     string       `query:"state" enum:"raised,attention" doc:"raised: the floor is above your own minReplicas. attention: the workload has a problem, such as missing usage, or a maxReplicas or budget that is too low"`
 	Sort      string       `query:"sort" enum:"name,rise,error,saved" default:"name" doc:"name: by name, with input2 before input10. rise: the largest rise of the floor in the next day first. error: the worst forecasts first. saved: the most saved replica-hours of the last day first"`
 }
 
@@ -81,7 +81,7 @@ func (s *Server) roster(ctx context.Context) *roster {
 		if len(newest) > 0 && newest[0].Component == id && c.Policy.Mode != schemas.Off {
 			d := &newest[0]
 			f.decided = d
-			f.lost = d.Applied && d.Reason.HasFloor() && c.AutoscalerMin != nil && *c.AutoscalerMin < lowest(d, c.AutoscalerAt) && c.AutoscalerAt.After(d.Made.Add(writing))
+			f.lost = floorLost(&c.Component, d)
 			f.raised = d.Applied && !f.lost && d.Present(&c.Component, now) > c.Policy.MinReplicas
 			f.attention = f.attention || d.Reason.WantsAttention() || d.Short || d.BudgetLimited
 			f.rise = d.RiseAfter(now)
@@ -108,6 +108,19 @@ func (s *Server) roster(ctx context.Context) *roster {
 	r.overview.Rises = next(r.overview.Rises)
 	k.roster.Store(r)
 	return r
+}
+
+// floorLost reports whether the floor of a decision was written, and something has lowered it since.
+func floorLost(c *wire.Component, d *view.Newest) bool {
+	switch {
+	case !d.Applied || !d.Reason.HasFloor() || c.AutoscalerMin == nil:
+		return false
+	case c.AutoscalerAt.Before(d.Loaded) || !c.AutoscalerAt.After(d.Made.Add(writing)):
+		return false // a slow run may have written the floor after the autoscaler was read
+	case c.Policy.ScaleUp != nil && *c.AutoscalerMin > d.Own:
+		return false // the floor rises in the steps that behavior.scaleUp allows
+	}
+	return *c.AutoscalerMin < lowest(d, c.AutoscalerAt)
 }
 
 // lowest returns the lowest floor that an autoscaler may have at an instant. The controller

@@ -373,7 +373,7 @@ func TestPolicyChanges(t *testing.T) {
 	for body, want := range map[string]string{
 		`{"mode":"On"}`: "body.mode", `{"mod":"Auto"}`: "body.mod", `{"minReplicas":0}`: "body.minReplicas", `{"minReplicas":"2"}`: "body.minReplicas",
 		`{"minReplicas":1.5}`: "body.minReplicas", `{"leadTime":"soon"}`: "body.leadTime", `{"quantile":100}`: "body.quantile", `{"quantile":0.8}`: "must be a whole percentage from 2 to 99, but is 0.8", `{"quantile":1}`: "must be a whole percentage from 2 to 99, but is 1",
-		`{"minReplicas":99999999999}`: "body.minReplicas", `{"minReplicas":20}`: "maxReplicas must be from minReplicas",
+		`{"minReplicas":99999999999}`: "body.minReplicas", `{"minReplicas":20}`: "minReplicas (20) exceeds maxReplicas",
 	} {
 		if got := patch(path, body, ""); got.status != 422 || !strings.Contains(got.body, want) {
 			t.Errorf("%s is answered with %d %s, want %q", body, got.status, got.body, want)

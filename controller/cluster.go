@@ -140,20 +140,20 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 	if decision != nil {
 		s.Reason, s.Message, s.Advice = decision.Reason, decision.Message, decision.Advice
 		if decision.AdviceCommand != "" {
-			s.Advice += ` To accept it, set "tuning: apply" in the ScalingPolicy, or run ` + decision.AdviceCommand
+			s.Advice += ` To apply it, set "tuning: apply" in the ScalingPolicy, or run ` + decision.AdviceCommand
 		}
 		if decision.Reason.HasFloor() {
 			floor := decision.FloorAt(now)
 			if c.Live != nil && floors.Higher(floor, c.Live.Replicas, decision.MaxReplicas) > floor {
 				floor = floors.Higher(floor, c.Live.Replicas, decision.MaxReplicas)
-				s.Message = fmt.Sprintf("the live floor is %d: %s; %s", floor, c.Live.Message, s.Message)
+				s.Message = fmt.Sprintf("the real-time floor is %d, because %s; from the forecast: %s", floor, c.Live.Message, s.Message)
 			}
 			if has := c.MinReplicas; c.Mode == schemas.Auto && has != nil && *has != floor && c.Event == "" {
 				cause := ""
 				if decision.Policy.ScaleUp != nil && *has < floor {
 					cause = ", because its behavior.scaleUp limits how fast a floor may rise"
 				}
-				s.Message = fmt.Sprintf("the autoscaler has %d, and not the %d that are asked for%s: %s", *has, floor, cause, s.Message)
+				s.Message = fmt.Sprintf("self-scaling has computed a floor of %d, but the autoscaler has a minReplicas of %d%s: %s", floor, *has, cause, s.Message)
 				floor = *has
 			}
 			s.Asked = &floor
@@ -164,9 +164,9 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 	}
 	switch {
 	case c.Paused:
-		s.Asked, s.Reason, s.Message = nil, schemas.NotManaged, "it is paused"
+		s.Asked, s.Reason, s.Message = nil, schemas.NotManaged, "self-scaling is paused for this workload, so your own minReplicas applies"
 	case c.Mode == schemas.Off:
-		s.Asked, s.Reason, s.Message = nil, schemas.NotManaged, "the mode is Off"
+		s.Asked, s.Reason, s.Message = nil, schemas.NotManaged, "the mode is Off, so your own minReplicas applies"
 	case c.Conflict != "":
 		s.Asked, s.Reason, s.Message = nil, schemas.TargetNotScalable, c.Conflict
 	case c.Problem != "":
@@ -174,15 +174,15 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 	case c.Unscaled != "":
 		s.Asked, s.Reason, s.Message = nil, schemas.NoAutoscaler, c.Unscaled
 	case decision == nil:
-		s.Reason, s.Message = schemas.InsufficientData, "no run has decided about it yet"
+		s.Reason, s.Message = schemas.InsufficientData, "no run has computed a floor for it yet"
 	case !now.Before(decision.Expires):
 		s.Asked, s.Reason = nil, schemas.FloorReleased
-		s.Message = "no run has decided since " + decision.Time.UTC().Format(time.RFC3339) + ", and that decision has expired"
+		s.Message = "no run has computed a floor since " + decision.Time.UTC().Format(time.RFC3339) + ", and that floor has expired, so your own minReplicas applies"
 	default:
 		s.Shortage, s.Budget = decision.Shortage, decision.BudgetWarning()
 	}
 	if c.Event != "" && c.Floor != nil && c.scaled() {
-		s.Asked, s.Message = c.Floor, fmt.Sprintf("the floor of %d is that of the ScalingEvent %s; %s", *c.Floor, c.Event, s.Message)
+		s.Asked, s.Message = c.Floor, fmt.Sprintf("the ScalingEvent %s has set the floor to %d; without it: %s", c.Event, *c.Floor, s.Message)
 	}
 	return s
 }

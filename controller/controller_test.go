@@ -411,13 +411,13 @@ func TestStatusFollowsDecisionsAndTheCluster(t *testing.T) {
 	// The component has a floor. Then something else takes control of the workload.
 	w.cluster.components[1].Floor, w.cluster.components[1].Expires = floor(5), noon.Add(time.Hour)
 	w.turn("components")
-	w.cluster.components[1].Conflict = "VerticalPodAutoscaler/web moves the cpu requests of Deployment/web"
+	w.cluster.components[1].Conflict = "VerticalPodAutoscaler/web changes the cpu requests of Deployment/web"
 	w.cluster.components[1].Floor = nil
 	w.turn("components")
 	same(t, "states", []string{"db Shadow asks 5 FloorRaised", "web Auto asks - TargetNotScalable"}, spell())
 	same(t, "notices", []string{
 		"FloorApplied web: the floor is 5 replicas, and expires at 2026-03-16T13:00:00Z unless a run renews it",
-		"Conflict web: left alone, because VerticalPodAutoscaler/web moves the cpu requests of Deployment/web",
+		"Conflict web: left alone, because VerticalPodAutoscaler/web changes the cpu requests of Deployment/web",
 		"FloorEnded web: the floor has ended, so your own minReplicas applies",
 	}, w.told())
 

@@ -47,7 +47,7 @@ func TestLiveFloorsFollowTheUsage(t *testing.T) {
 
 	w.cluster.components = []controller.Component{{ID: web("web"), Mode: schemas.Auto, Held: true, Live: &risen}}
 	w.turn("components")
-	if s := w.cluster.published[0]; *s.Asked != 5 || !strings.HasPrefix(s.Message, "the live floor is 5: the CPU usage was 4.5 cores at 12:02 UTC") {
+	if s := w.cluster.published[0]; *s.Asked != 5 || !strings.HasPrefix(s.Message, "the real-time floor is 5, because CPU usage was 4.5 cores at 12:02 UTC") {
 		t.Errorf("the status has the floor %d: %s", *s.Asked, s.Message)
 	}
 	if got := after(4); got.Replicas != 0 || !strings.Contains(got.Message, "no usable reading") {

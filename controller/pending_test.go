@@ -168,7 +168,7 @@ func TestAPolicyIsReadyOnlyWhileItsFloorsHold(t *testing.T) {
 	}{
 		"it holds":                    {func(d *schemas.Decision) { d.MinReplicas = 3 }, scaled, scaled},
 		"a newer run has lowered it":  {func(d *schemas.Decision) { d.Expires = noon.Add(45 * time.Minute) }, scaled, scaled},
-		"it was written, and is gone": {func(*schemas.Decision) {}, scaled, short + "the controller's log says why it cannot write it"},
+		"it was written, and is gone": {func(*schemas.Decision) {}, scaled, short + "the controller cannot write it, and its log says why"},
 		"the mode was Shadow": {
 			func(d *schemas.Decision) { d.Policy.Mode, d.Applied = schemas.Shadow, false },
 			short + "no run has computed a floor since the mode became Auto", short + "no run has computed a floor since the mode became Auto",

@@ -186,7 +186,7 @@ func TestTheStateOfAComponent(t *testing.T) {
 	paced := decided(schemas.CoolingDown)
 	paced.Policy.ScaleUp = &schemas.ScaleUpLimit{Pods: 1, PeriodSeconds: 60}
 	advised := decided(schemas.FloorKept)
-	advised.Advice, advised.AdviceCommand = "Better value would be 80 %.", "kubectl patch"
+	advised.Advice, advised.AdviceCommand = "Recommendation: a target of 80 %.", "kubectl patch"
 	for _, tt := range []struct {
 		name      string
 		component Component
@@ -196,21 +196,21 @@ func TestTheStateOfAComponent(t *testing.T) {
 	}{
 		{"a floor is asked for", auto, decided(schemas.FloorRaised), noon, State{Asked: &floor, Reason: schemas.FloorRaised, Message: "because", LastForecast: at(-10)}},
 		{"the autoscaler has another number", with(func(c *Component) { c.MinReplicas = &other }), decided(schemas.CoolingDown), noon,
-			State{Asked: &other, Reason: schemas.CoolingDown, Message: "the autoscaler has 2, and not the 5 that are asked for: because"}},
+			State{Asked: &other, Reason: schemas.CoolingDown, Message: "self-scaling has computed a floor of 5, but the autoscaler has a minReplicas of 2: because"}},
 		{"the floor is on its way up", with(func(c *Component) { c.MinReplicas = &other }), paced, noon,
-			State{Asked: &other, Reason: schemas.CoolingDown, Message: "the autoscaler has 2, and not the 5 that are asked for, because its behavior.scaleUp limits how fast a floor may rise: because"}},
+			State{Asked: &other, Reason: schemas.CoolingDown, Message: "self-scaling has computed a floor of 5, but the autoscaler has a minReplicas of 2, because its behavior.scaleUp limits how fast a floor may rise: because"}},
 		{"an earlier floor stays for now", auto, decided(schemas.CoolingDown), noon, State{Asked: &floor, Reason: schemas.CoolingDown, Message: "because"}},
 		{"there is no forecast", auto, decided(schemas.StaleSamples), noon, State{Reason: schemas.StaleSamples, Message: "because"}},
 		{"it needs no floor", auto, decided(schemas.NothingToGain), noon, State{Reason: schemas.NothingToGain, Message: "because"}},
 		{"another target would be better", auto, advised, noon, State{Asked: &floor, Reason: schemas.FloorKept, Message: "because", LastForecast: at(-10),
-			Advice: `Better value would be 80 %. To accept it, set "tuning: apply" in the ScalingPolicy, or run kubectl patch`}},
-		{"nothing was decided yet", auto, nil, noon, State{Reason: schemas.InsufficientData, Message: "no run has decided about it yet"}},
+			Advice: `Recommendation: a target of 80 %. To apply it, set "tuning: apply" in the ScalingPolicy, or run kubectl patch`}},
+		{"nothing was decided yet", auto, nil, noon, State{Reason: schemas.InsufficientData, Message: "no run has computed a floor for it yet"}},
 		{"the decision has expired", auto, decided(schemas.FloorKept), at(50), State{Reason: schemas.FloorReleased, LastForecast: at(-10),
-			Message: "no run has decided since 2026-03-16T11:50:00Z, and that decision has expired"}},
+			Message: "no run has computed a floor since 2026-03-16T11:50:00Z, and that floor has expired, so your own minReplicas applies"}},
 		{"it was switched off since", with(func(c *Component) { c.Mode = schemas.Off }), decided(schemas.FloorRaised), noon,
-			State{Reason: schemas.NotManaged, Message: "the mode is Off", LastForecast: at(-10)}},
-		{"somebody else scales it since", with(func(c *Component) { c.Conflict = "VerticalPodAutoscaler/web moves the cpu requests" }), decided(schemas.FloorRaised), noon,
-			State{Reason: schemas.TargetNotScalable, Message: "VerticalPodAutoscaler/web moves the cpu requests", LastForecast: at(-10)}},
+			State{Reason: schemas.NotManaged, Message: "the mode is Off, so your own minReplicas applies", LastForecast: at(-10)}},
+		{"somebody else scales it since", with(func(c *Component) { c.Conflict = "VerticalPodAutoscaler/web changes the cpu requests" }), decided(schemas.FloorRaised), noon,
+			State{Reason: schemas.TargetNotScalable, Message: "VerticalPodAutoscaler/web changes the cpu requests", LastForecast: at(-10)}},
 		{"its policy cannot be followed", with(func(c *Component) { c.Mode, c.Problem = "", "minReplicas must be from 1" }), nil, noon,
 			State{Reason: schemas.TargetNotScalable, Message: "minReplicas must be from 1"}},
 		{"its autoscaler was deleted since", with(func(c *Component) { c.Unscaled = "Deployment/web has no autoscaler" }), decided(schemas.FloorRaised), noon,

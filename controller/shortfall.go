@@ -47,7 +47,7 @@ func (s *State) noteShortfall(d *schemas.Decision, before, now time.Time) (since
 	case s.Contest != "":
 		cause = s.Contest
 	case now.Sub(since) >= writing:
-		cause = "the controller's log says why it cannot write it"
+		cause = "the controller cannot write it, and its log says why"
 	default:
 		return since
 	}

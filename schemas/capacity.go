@@ -23,10 +23,10 @@ type Capacity struct {
 
 // String says what the capacity is, and why.
 func (c Capacity) String() string {
-	why := "as nothing else is known"
+	why := "which is the default"
 	switch c.From {
 	case FromPolicy:
-		why = "as stated"
+		why = "as you have stated"
 	case FromTarget:
 		why = "judging by the target of its autoscaler"
 	case FromLimit:

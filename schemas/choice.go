@@ -71,14 +71,14 @@ func (c *Choice) WithoutLive() *Choice {
 
 // Explain says what the replay shows.
 func (c *Choice) Explain() string {
-	alone := fmt.Sprintf("In the last %d days, the autoscaler alone would have had %s", c.Days, minutes(c.Alone.Short))
+	alone := fmt.Sprintf("In a simulation of the last %d days, the autoscaler alone had %s.", c.Days, c.Alone.counts())
 	if c.Floor.Quantile == 0 && c.Larger != nil {
-		return alone + ", and no floor within the budget would have been worth its price."
+		return alone + " No floor within the budget would have been worth its extra pods."
 	}
 	if c.Floor.Quantile == 0 {
-		return alone + ", and no floor would have been worth its price."
+		return alone + " No floor would have been worth its extra pods."
 	}
-	return alone + fmt.Sprintf(". With self-scaling's floor, it would have been %s, with %s.", minutes(c.Floor.Short), c.pods(&c.Floor)) + c.starts(&c.Floor)
+	return alone + fmt.Sprintf(" With floors, it had %s, for %s.", c.Floor.counts(), c.cost(&c.Floor))
 }
 
 // Advice says how much better other settings of the autoscaler would be. It is empty if none
@@ -91,17 +91,17 @@ func (c *Choice) Advice(autoscaler string) string {
 		settings = append(settings, fmt.Sprintf("a target CPU utilization of %.0f %% instead of %.0f %%", 100*c.Best.Target, 100*c.Floor.Target))
 	}
 	if n := c.Best.StabilizationSeconds; n != 0 {
-		settings = append(settings, fmt.Sprintf("a stabilization window of %d seconds for scaling down", n))
+		settings = append(settings, fmt.Sprintf("a scale-down stabilization window of %d seconds", n))
 	}
 	if len(settings) == 0 {
 		return ""
 	}
-	advice := fmt.Sprintf("Better value would be %s: %s, with %s.", strings.Join(settings, " and "), minutes(c.Best.Short), c.pods(&c.Best)) + c.starts(&c.Best)
+	advice := fmt.Sprintf("Recommendation: %s. With that, the simulation had %s, for %s.", strings.Join(settings, " and "), c.Best.counts(), c.cost(&c.Best))
 	if NeedsFloors(c.Best.StabilizationSeconds) {
-		return advice + " That window is safe only under floors: keep it out of your own manifest."
+		return advice + " Do not copy that window into your manifest: without floors, the autoscaler would remove pods too early."
 	}
 	if strings.HasPrefix(autoscaler, "ScaledObject/") {
-		advice += " Set it in " + autoscaler + ": self-scaling does not change triggers."
+		advice += " Set it in " + autoscaler + " yourself, because self-scaling does not change triggers."
 	}
 	return advice
 }
@@ -139,29 +139,29 @@ func (c *Choice) Command(id ComponentID, autoscaler string) string {
 	return strings.Join(commands, " && ")
 }
 
-func minutes(n int) string {
-	if n == 1 {
-		return "1 bad minute"
+// counts names the bad minutes of an outcome and, if they were counted, its pod starts.
+func (o *Outcome) counts() string {
+	if o.Starts == 0 {
+		return counted(o.Short, "bad minute")
 	}
-	return fmt.Sprintf("%d bad minutes", n)
+	return counted(o.Short, "bad minute") + " and " + counted(o.Starts, "pod start")
 }
 
-// pods compares the hours of pods with those under the autoscaler alone.
-func (c *Choice) pods(o *Outcome) string {
+func counted(n int, thing string) string {
+	if n == 1 {
+		return "1 " + thing
+	}
+	return fmt.Sprintf("%d %ss", n, thing)
+}
+
+// cost compares the replica-hours of an outcome with those of the autoscaler alone.
+func (c *Choice) cost(o *Outcome) string {
 	percent := math.Round(100 * (o.Hours/c.Alone.Hours - 1))
 	switch {
 	case percent > 0:
-		return fmt.Sprintf("%.0f %% more pods", percent)
+		return fmt.Sprintf("%.0f %% more replica-hours than the autoscaler alone", percent)
 	case percent < 0:
-		return fmt.Sprintf("%.0f %% fewer pods", -percent)
+		return fmt.Sprintf("%.0f %% fewer replica-hours than the autoscaler alone", -percent)
 	}
-	return "as many pods"
-}
-
-// starts compares the pod starts with those under the autoscaler alone, if they differ.
-func (c *Choice) starts(o *Outcome) string {
-	if o.Starts == c.Alone.Starts {
-		return ""
-	}
-	return fmt.Sprintf(" Pod starts: %d instead of %d.", o.Starts, c.Alone.Starts)
+	return "as many replica-hours as the autoscaler alone"
 }

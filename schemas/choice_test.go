@@ -41,14 +41,14 @@ func TestAdviceIsPlain(t *testing.T) {
 		Days: 7, Alone: schemas.Outcome{Target: .7, Short: 155, Hours: 100},
 		Floor: schemas.Outcome{Quantile: .7, Target: .7, Short: 104, Hours: 107}, Best: schemas.Outcome{Quantile: .7, Target: .8, Short: 118, Hours: 101},
 	}
-	if got, want := c.Explain(), "In the last 7 days, the autoscaler alone would have had 155 bad minutes. With self-scaling's floor, it would have been 104 bad minutes, with 7 % more pods."; got != want {
+	if got, want := c.Explain(), "In a simulation of the last 7 days, the autoscaler alone had 155 bad minutes. With floors, it had 104 bad minutes, for 7 % more replica-hours than the autoscaler alone."; got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}
-	const advice = "Better value would be a target CPU utilization of 80 % instead of 70 %: 118 bad minutes, with 1 % more pods."
+	const advice = "Recommendation: a target CPU utilization of 80 % instead of 70 %. With that, the simulation had 118 bad minutes, for 1 % more replica-hours than the autoscaler alone."
 	if got := c.Advice("HorizontalPodAutoscaler/web"); got != advice {
 		t.Errorf("%s\nwant %s", got, advice)
 	}
-	if got, want := c.Advice("ScaledObject/web"), advice+" Set it in ScaledObject/web: self-scaling does not change triggers."; got != want {
+	if got, want := c.Advice("ScaledObject/web"), advice+" Set it in ScaledObject/web yourself, because self-scaling does not change triggers."; got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}
 }

@@ -32,7 +32,7 @@ func (l *Live) Keep(before *LiveFloor) *LiveFloor {
 	case before == nil:
 		return &LiveFloor{}
 	case before.Replicas > l.MaxReplicas:
-		return &LiveFloor{l.MaxReplicas, "the newest decision allows no more"}
+		return &LiveFloor{l.MaxReplicas, "that is the highest real-time floor that the newest decision allows"}
 	}
 	return before
 }

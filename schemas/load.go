@@ -44,9 +44,9 @@ type Shortage struct {
 func (s *Shortage) String() string {
 	who := "the forecast"
 	if s.Announced != "" {
-		who = fmt.Sprintf("the announced floor %q", s.Announced)
+		who = fmt.Sprintf("the scheduled floor %q", s.Announced)
 	}
-	return fmt.Sprintf("maxReplicas %d is too low from %s: %s needs up to %d pods", s.Allowed, s.From.UTC().Format("2006-01-02 15:04Z"), who, s.Replicas)
+	return fmt.Sprintf("maxReplicas %d is too low from %s: %s needs up to %d pods", s.Allowed, s.From.UTC().Format("2006-01-02 15:04 UTC"), who, s.Replicas)
 }
 
 // LoadName returns the name of the metric that holds the results of the query [Policy.Load], or ""

@@ -223,8 +223,11 @@ func (p *Policy) Validate() error {
 	if p.MinReplicas < 0 || p.MinReplicas > MaxReplicas {
 		return Errorf(CodeInvalidConfig, "minReplicas must be from 0 to %d, but is %d", MaxReplicas, p.MinReplicas)
 	}
-	if least := max(1, p.MinReplicas); p.MaxReplicas < least || p.MaxReplicas > MaxReplicas {
-		return Errorf(CodeInvalidConfig, "maxReplicas must be from minReplicas (%d) to %d, but is %d", least, MaxReplicas, p.MaxReplicas)
+	if p.MaxReplicas < 1 || p.MaxReplicas > MaxReplicas {
+		return Errorf(CodeInvalidConfig, "maxReplicas must be from 1 to %d, but is %d", MaxReplicas, p.MaxReplicas)
+	}
+	if p.MinReplicas > p.MaxReplicas {
+		return Errorf(CodeInvalidConfig, "minReplicas (%d) exceeds maxReplicas (%d)", p.MinReplicas, p.MaxReplicas)
 	}
 	for _, f := range []struct {
 		name  string

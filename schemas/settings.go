@@ -97,6 +97,9 @@ func (s *Setting) rule() string {
 	if s.Tag.Get("unit") == "load" {
 		return perPodRule
 	}
+	if s.Name == "protection" {
+		return "must be economy, balanced, strict or a number from 1 to 9999"
+	}
 	return "must be a " + cmp.Or(s.Tag.Get("unit"), "name") + " of " + s.Tag.Get("minLength") + " to " + s.Tag.Get("maxLength") + " characters"
 }
 
@@ -128,7 +131,7 @@ func (s *Settings) Check(refuse func(name, message string)) {
 		case *string:
 			switch values := setting.Tag.Get("enum"); {
 			case value == nil:
-			case setting.Tag.Get("unit") == "load":
+			case setting.Tag.Get("unit") == "load", setting.Name == "protection":
 				ok, said = regexp.MustCompile(setting.Tag.Get("pattern")).MatchString(*value), strconv.Quote(*value)
 			case values != "":
 				ok, said = slices.Contains(strings.Split(values, ","), *value), strconv.Quote(*value)

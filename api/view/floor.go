@@ -35,37 +35,37 @@ func (n *Newest) Why(c *wire.Component, d *wire.Decision, now time.Time) string 
 	floor, asked := n.Present(c, now), n.Asked(c, now)
 	switch {
 	case c.ScalingEvent != "" && c.Policy.Mode == schemas.Auto:
-		return "The ScalingEvent " + c.ScalingEvent + " asks for it."
+		return "The ScalingEvent " + c.ScalingEvent + " has set this floor."
 	case !now.Before(n.Expires):
-		return "No run has renewed the floor, which expired at " + clockOf(n.Expires) + "."
+		return "The last floor expired at " + clockOf(n.Expires) + ", because no run renewed it."
 	case !n.Reason.HasFloor():
-		return "No floor is asked for: " + cmp.Or(d.Message, string(n.Reason)) + "."
+		return "self-scaling sets no floor: " + cmp.Or(d.Message, string(n.Reason)) + "."
 	case floor < asked && c.Policy.ScaleUp != nil:
-		return fmt.Sprintf("self-scaling asks for %s, but behavior.scaleUp of the autoscaler limits how fast a floor may rise.", replicas.Count(asked, "replica"))
+		return fmt.Sprintf("self-scaling has computed a floor of %s, but behavior.scaleUp of the autoscaler limits how fast minReplicas may rise.", replicas.Count(asked, "replica"))
 	case floor != asked:
-		return fmt.Sprintf("The autoscaler does not have the %s that self-scaling now asks for.", replicas.Count(asked, "replica"))
+		return fmt.Sprintf("self-scaling has computed a floor of %s, but the autoscaler has a minReplicas of %d.", replicas.Count(asked, "replica"), floor)
 	case floor > n.FloorAt(now):
-		return "The newest usage asks for it: " + c.LiveFloor.Message + "."
+		return "This is a real-time floor: " + c.LiveFloor.Message + "."
 	case floor <= n.Own:
-		return "It is your own minReplicas: nothing asks for more now."
+		return "Your own minReplicas is enough for the load that is expected now."
 	case floor != d.MinReplicas:
 		until := n.Expires
 		if i := slices.IndexFunc(n.Moves, func(m schemas.Move) bool { return m.From.After(now) }); i >= 0 {
 			until = n.Moves[i].From
 		}
-		return "The decision of " + clockOf(n.Made) + " plans it for the usage that is expected until " + clockOf(until) + "."
+		return "The decision of " + clockOf(n.Made) + " planned this floor for the usage that is expected until " + clockOf(until) + "."
 	}
 	for _, k := range slices.Backward(d.Clamps) {
 		if k.Before != k.After {
-			return fmt.Sprintf("It is not %d, because %s.", k.Before, k.Message)
+			return fmt.Sprintf("The floor is %s instead of %d, because %s.", replicas.Count(k.After, "replica"), k.Before, k.Message)
 		}
 	}
 	if len(d.Demands) == 0 {
-		return "The newest decision asks for it: " + d.Message + "."
+		return "The newest decision set this floor: " + d.Message + "."
 	}
 	m := slices.MaxFunc(d.Demands, func(a, b wire.Demand) int { return cmp.Compare(a.Replicas, b.Replicas) })
-	return fmt.Sprintf("The forecast asks for it: a %s of %s (%s) around %s, of which a pod is to serve %s.", m.Statistic,
-		replicas.Quantity(m.Resource, m.Usage), cmp.Or(m.Metric, string(m.Resource)), clockOf(m.Bucket), replicas.Quantity(m.Resource, m.Request*m.Utilization))
+	return fmt.Sprintf("The forecast expects a %s %s of %s around %s, and each pod should handle at most %s.", m.Statistic,
+		replicas.Name((*schemas.Demand)(&m)), replicas.Quantity(m.Resource, m.Usage), clockOf(m.Bucket), replicas.Quantity(m.Resource, m.Request*m.Utilization))
 }
 
 func clockOf(t time.Time) string { return t.UTC().Format("15:04 UTC") }

@@ -22,13 +22,13 @@ func TestOneFloorAndWhy(t *testing.T) {
 		clamps          []wire.Clamp
 		why             string
 	}{
-		{schemas.Auto, 6, 19, 19, 19, nil, "The newest usage asks for it: it rises."},
-		{schemas.Shadow, 6, 2, 19, 19, nil, "The newest usage asks for it: it rises."},
-		{schemas.Auto, 6, 10, 7, 10, nil, "a peak of 2.39 cores (cpu) around 12:00 UTC"},
-		{schemas.Auto, 6, 10, 0, 10, []wire.Clamp{{Before: 12, After: 10, Message: "there is no room"}}, "It is not 12, because there is no room."},
+		{schemas.Auto, 6, 19, 19, 19, nil, "This is a real-time floor: it rises."},
+		{schemas.Shadow, 6, 2, 19, 19, nil, "This is a real-time floor: it rises."},
+		{schemas.Auto, 6, 10, 7, 10, nil, "a peak CPU usage of 2.39 cores around 12:00 UTC"},
+		{schemas.Auto, 6, 10, 0, 10, []wire.Clamp{{Before: 12, After: 10, Message: "there is no room"}}, "The floor is 10 replicas instead of 12, because there is no room."},
 		{schemas.Auto, 1, 5, 0, 5, nil, "until 12:05 UTC"},
-		{schemas.Auto, 6, 3, 0, 3, nil, "does not have the 10 replicas"},
-		{schemas.Auto, 30, 2, 0, 2, nil, "your own minReplicas"},
+		{schemas.Auto, 6, 3, 0, 3, nil, "a floor of 10 replicas, but the autoscaler has a minReplicas of 3"},
+		{schemas.Auto, 30, 2, 0, 2, nil, "Your own minReplicas is enough"},
 		{schemas.Shadow, 50, 2, 19, 2, nil, "expired at 12:45 UTC"},
 	} {
 		c := &wire.Component{Policy: wire.Policy{Mode: tt.mode, MaxReplicas: 30}, AutoscalerMin: &tt.has, LiveFloor: &wire.LiveFloor{Replicas: tt.live, Message: "it rises"}}
@@ -43,7 +43,7 @@ func TestAFloorOnItsWayUpSaysWhy(t *testing.T) {
 	now, has := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), int32(3)
 	n := view.Newest{Floor: 10, Own: 2, Reason: schemas.FloorRaised, Expires: now.Add(time.Hour)}
 	c := &wire.Component{Policy: wire.Policy{Mode: schemas.Auto, ScaleUp: &schemas.ScaleUpLimit{Pods: 1, PeriodSeconds: 60}}, AutoscalerMin: &has}
-	if why := n.Why(c, &wire.Decision{MinReplicas: 10}, now); !strings.Contains(why, "asks for 10 replicas, but behavior.scaleUp") {
+	if why := n.Why(c, &wire.Decision{MinReplicas: 10}, now); !strings.Contains(why, "a floor of 10 replicas, but behavior.scaleUp") {
 		t.Errorf("the reason is %q, want the scale-up policy", why)
 	}
 }
@@ -52,7 +52,7 @@ func TestTheFloorOfAnEventSaysSo(t *testing.T) {
 	now, has := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), int32(12)
 	n := view.Newest{Floor: 2, Own: 2, Reason: schemas.InsufficientData, Expires: now.Add(time.Hour)}
 	c := &wire.Component{Policy: wire.Policy{Mode: schemas.Auto}, AutoscalerMin: &has, ScalingEvent: "shop/sale"}
-	if floor, why := n.Present(c, now), n.Why(c, &wire.Decision{}, now); floor != 12 || why != "The ScalingEvent shop/sale asks for it." {
+	if floor, why := n.Present(c, now), n.Why(c, &wire.Decision{}, now); floor != 12 || why != "The ScalingEvent shop/sale has set this floor." {
 		t.Errorf("the floor is %d: %s", floor, why)
 	}
 }

@@ -24,6 +24,8 @@ type Newest struct {
 	BudgetLimited bool
 	// Made and Expires are the times of the decision and of its end.
 	Made, Expires time.Time
+	// Loaded is the time at which the view read the decision. A run publishes it only after it has written its floor.
+	Loaded time.Time
 	// rise is the largest rise of the floor that the forecasts announce, and later the largest one
 	// after the next decision. They are nil if there is none.
 	rise, later *wire.Rise

@@ -119,7 +119,7 @@ func (r Reading) Known() bool { return !r.At.IsZero() }
 
 // Floor returns the number with its explanation.
 func (n Need) Floor() schemas.LiveFloor {
-	name, resource := "the CPU usage", schemas.CPU
+	name, resource := "CPU usage", schemas.CPU
 	if n.Metric != "" {
 		name, resource = "the load", schemas.Custom
 	}
@@ -131,11 +131,15 @@ func (n Need) Floor() schemas.LiveFloor {
 	case n.Replicas == 0:
 		return schemas.LiveFloor{}
 	}
+	seen := fmt.Sprintf("%s was %s at %s UTC", name, replicas.Quantity(resource, n.Usage), n.At.UTC().Format("15:04"))
 	if n.Burst {
-		name = "a burst usually comes at this time; " + name
+		seen += ", and a burst usually comes at this time"
 	}
-	return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("%s was %s at %s UTC; the risk that it needs more than %s %s later is %.1f %%",
-		name, replicas.Quantity(resource, n.Usage), n.At.UTC().Format("15:04"), replicas.Count(n.Replicas-1, "pod"), replicas.Count(int32(n.Ahead), "minute"), 100*n.Risk)}
+	ahead := replicas.Count(int32(n.Ahead), "minute")
+	if n.Risk > .995 {
+		return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("%s, so %s will be needed in %s", seen, replicas.Count(n.Replicas, "pod"), ahead)}
+	}
+	return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("%s, so the risk of needing more than %s in %s is %.1f %%", seen, replicas.Count(n.Replicas-1, "pod"), ahead, 100*n.Risk)}
 }
 
 // A pod that a reading has asked for stays for up to keptFor, while it is worth its cost at keepFactor times

@@ -27,7 +27,7 @@ func at(hour, minute int, announced ...schemas.Announced) *framework.Candidate {
 
 func TestAnAnnouncedFloorHolds(t *testing.T) {
 	sale := schemas.Announced{Name: "sale", Date: "2026-07-03", Times: 3}
-	const evening = "at least 20, announced: Friday evening, until 23:00 Europe/Madrid; "
+	const evening = "the scheduled floor \"Friday evening\" needs 20 replicas until 23:00 Europe/Madrid; "
 	for _, tt := range []struct {
 		name    string
 		c       *framework.Candidate
@@ -36,16 +36,16 @@ func TestAnAnnouncedFloorHolds(t *testing.T) {
 		reason  schemas.Reason
 		message string // how it begins
 	}{
-		{"not half an hour before", at(15, 30, friday), nil, 3, schemas.FloorRaised, "cpu is forecast"},
-		{"from the last run whose pods are Ready in time", at(15, 45, friday), nil, 20, schemas.FloorRaised, evening + "cpu is forecast to reach 2.1 cores"},
+		{"not half an hour before", at(15, 30, friday), nil, 3, schemas.FloorRaised, "mean CPU usage is forecast"},
+		{"from the last run whose pods are Ready in time", at(15, 45, friday), nil, 20, schemas.FloorRaised, evening + "mean CPU usage is forecast to reach 2.1 cores"},
 		{"earlier where pods take long", at(15, 30, friday), func(c *framework.Candidate) { c.Policy.LeadTime = 20 * time.Minute }, 20, schemas.FloorRaised, evening},
 		{"up to its end", at(20, 45, friday), nil, 20, schemas.FloorRaised, evening},
-		{"not from its end on", at(21, 0, friday), nil, 3, schemas.FloorRaised, "cpu is forecast"},
-		{"not above maxReplicas", at(16, 0, friday), func(c *framework.Candidate) { c.Policy.MaxReplicas = 15 }, 15, schemas.FloorRaised, "at least 20, announced: Friday evening, until 23:00 Europe/Madrid, limited to 15, because maxReplicas is 15; "},
-		{"nor where the forecast is there already", at(16, 0, friday), func(c *framework.Candidate) { c.Policy.MaxReplicas, c.Requests = 15, schemas.Requests{schemas.CPU: .1} }, 15, schemas.FloorRaised, "at least 20, announced: Friday evening, until 23:00 Europe/Madrid, limited to 15, because maxReplicas is 15; cpu is forecast"},
+		{"not from its end on", at(21, 0, friday), nil, 3, schemas.FloorRaised, "mean CPU usage is forecast"},
+		{"not above maxReplicas", at(16, 0, friday), func(c *framework.Candidate) { c.Policy.MaxReplicas = 15 }, 15, schemas.FloorRaised, "the scheduled floor \"Friday evening\" needs 20 replicas until 23:00 Europe/Madrid, limited to 15, because maxReplicas is 15; "},
+		{"nor where the forecast is there already", at(16, 0, friday), func(c *framework.Candidate) { c.Policy.MaxReplicas, c.Requests = 15, schemas.Requests{schemas.CPU: .1} }, 15, schemas.FloorRaised, "the scheduled floor \"Friday evening\" needs 20 replicas until 23:00 Europe/Madrid, limited to 15, because maxReplicas is 15; mean CPU usage is forecast"},
 		{"whatever the largest step is", at(16, 0, friday), func(c *framework.Candidate) { c.Policy.MaxStep = 1 }, 20, schemas.FloorRaised, evening},
-		{"not below the forecast", at(16, 0, friday), func(c *framework.Candidate) { c.Requests = schemas.Requests{schemas.CPU: .1} }, 30, schemas.FloorRaised, "cpu is forecast"},
-		{"as a multiple of the forecast", at(12, 0, sale), nil, 9, schemas.FloorRaised, "at least 9 (3 times the usual), announced: sale, until 00:00 UTC; "},
+		{"not below the forecast", at(16, 0, friday), func(c *framework.Candidate) { c.Requests = schemas.Requests{schemas.CPU: .1} }, 30, schemas.FloorRaised, "mean CPU usage is forecast"},
+		{"as a multiple of the forecast", at(12, 0, sale), nil, 9, schemas.FloorRaised, "the scheduled floor \"sale\" needs 9 replicas (3 times the usual) until 00:00 UTC; "},
 		{"the highest of all", at(16, 0, sale, friday), nil, 20, schemas.FloorRaised, evening},
 
 		{"without a forecast", at(16, 0, friday), func(c *framework.Candidate) { c.Series = nil }, 20, schemas.FloorAnnounced, evening + "no usage of its pods"},
@@ -84,8 +84,8 @@ func TestAnAnnouncedFloorBeyondMaxReplicasWarnsADayAhead(t *testing.T) {
 	later := tenfold
 	later.Date = "2026-07-05"
 	for want, a := range map[string]schemas.Announced{
-		`maxReplicas 10 is too low from 2026-07-03 20:00Z: the announced floor "match" needs up to 30 pods`:          tenfold,
-		`maxReplicas 10 is too low from 2026-07-03 16:00Z: the announced floor "Friday evening" needs up to 20 pods`: friday,
+		`maxReplicas 10 is too low from 2026-07-03 20:00 UTC: the scheduled floor "match" needs up to 30 pods`:          tenfold,
+		`maxReplicas 10 is too low from 2026-07-03 16:00 UTC: the scheduled floor "Friday evening" needs up to 20 pods`: friday,
 		"": later,
 	} {
 		c := at(12, 0, a)
@@ -112,7 +112,7 @@ func TestTheHoursOfAScalingEventAreIgnoredOnceItIsOver(t *testing.T) {
 	f := newFramework(t)
 	f.Ignore(c)
 	d := f.Run(t.Context(), "run", []*framework.Candidate{c})[0].Decision
-	const said = `the usage from 2026-07-02 12:00 to 14:00 UTC is ignored, because it was that of "ScalingEvent shop/sale"`
+	const said = `the usage from 2026-07-02 12:00 to 14:00 UTC is ignored, because it is in the ignored period "ScalingEvent shop/sale"`
 	if d.MinReplicas != 3 || len(d.Ignored()) != 1 || !strings.HasSuffix(d.Message, said) {
 		t.Errorf("a day after the event, the floor is %d without %v: %s", d.MinReplicas, d.Ignored(), d.Message)
 	}

@@ -133,7 +133,7 @@ func (p *EnoughHistory) Filter(_ context.Context, state *framework.CycleState, c
 		}
 		day := schemas.StepsPerDay(s.Step)
 		if have, need := s.Valid(), int(math.Ceil(p.Measured*float64(day))); have < need {
-			why = fmt.Sprintf("%s was measured in %d buckets; %d are needed", r, have, need)
+			why = fmt.Sprintf("%s was measured in %d intervals; %d are needed", r, have, need)
 			continue
 		}
 		return nil

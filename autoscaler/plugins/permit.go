@@ -128,7 +128,7 @@ func (Capacity) Name() string { return CapacityName }
 func (Capacity) Permit(_ context.Context, _ *framework.CycleState, c *framework.Candidate, d *schemas.Decision) *framework.Status {
 	top := c.Room()
 	if d.MinReplicas > top {
-		message := fmt.Sprintf("there is room for %d more beside the %d that are there", max(0, *c.Target.CapacityLeft), c.Target.CurrentReplicas)
+		message := fmt.Sprintf("there is room for only %d pods in addition to the present %d", max(0, *c.Target.CapacityLeft), c.Target.CurrentReplicas)
 		if why := c.Target.CapacityReason; why != "" {
 			message += ": " + why
 		}

@@ -27,13 +27,13 @@ func Announce(d *schemas.Decision) {
 	if highest <= d.MinReplicas {
 		return
 	}
-	amount := fmt.Sprint(highest)
+	amount := Count(highest, "replica")
 	if first.Times > 0 {
 		amount += " (" + first.Amount() + ")"
 	}
-	message := fmt.Sprintf("at least %s, announced: %s, until %s %s", amount, first.Name, first.End.Format("15:04"), cmp.Or(first.TimeZone, "UTC"))
+	message := fmt.Sprintf("the scheduled floor %q needs %s until %s %s", first.Name, amount, first.End.Format("15:04"), cmp.Or(first.TimeZone, "UTC"))
 	if !first.Start.Before(d.To) {
-		message += ", on the way there at the pace of behavior.scaleUp"
+		message += ", and the floor rises early, in the steps that behavior.scaleUp allows"
 	}
 	before, floor := d.MinReplicas, max(d.MinReplicas, min(highest, d.Policy.MaxReplicas))
 	if floor < highest {

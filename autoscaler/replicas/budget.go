@@ -36,7 +36,7 @@ func withinBudget(d *schemas.Decision) int32 {
 	}
 	most := max(d.Budget.MaxReplicas, d.Policy.MinReplicas)
 	if d.MinReplicas > most {
-		clamp(d, ClampBudget, d.MinReplicas, most, fmt.Sprintf("the budget of %.0f %% pays for no more", 100*d.Policy.BudgetShare()))
+		clamp(d, ClampBudget, d.MinReplicas, most, fmt.Sprintf("the budget of %.0f %% more replica-hours allows no higher floor", 100*d.Policy.BudgetShare()))
 		d.Budget.LimitedAt = d.Time
 		explainBudget(d)
 	}

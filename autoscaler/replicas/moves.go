@@ -146,12 +146,12 @@ func FitMoves(d *schemas.Decision) {
 	for i, m := range d.Moves {
 		switch {
 		case i == 0:
-			said = fmt.Sprintf("; the floor is %d from %s on", m.MinReplicas, m.From.UTC().Format("15:04"))
+			said = fmt.Sprintf("; the planned floors are %d from %s", m.MinReplicas, m.From.UTC().Format("15:04"))
 		case m.From.Before(d.To.Add(-d.Policy.LeadTime)):
 			said += fmt.Sprintf(", %d from %s", m.MinReplicas, m.From.UTC().Format("15:04"))
 		}
 	}
 	if strings.Contains(said, ", ") {
-		d.Message += said
+		d.Message += said + " UTC"
 	}
 }

@@ -168,7 +168,7 @@ func Plan(in Input) schemas.Decision {
 		from := d.Policy.CPUUtilizationFrom
 		d.Replay, d.Advice, d.IdleCPU = c.Explain(), c.Advice(from), c.IdleCPU
 		if d.Policy.TunedTarget > 0 || d.Policy.TunedWindow > 0 {
-			d.Replay, d.Advice = d.Replay+" "+d.Advice+" self-scaling has set that.", ""
+			d.Replay, d.Advice = d.Replay+" "+d.Advice+" self-scaling has applied this recommendation.", ""
 		} else {
 			d.AdviceCommand = c.Command(d.Component, from)
 		}
@@ -182,7 +182,7 @@ func Plan(in Input) schemas.Decision {
 			Release(&d, schemas.WorseOff, c.Worse)
 			return d
 		}
-		why := "the autoscaler alone has done as well on the last days"
+		why := "in a simulation of the last days, the autoscaler alone did as well as with floors"
 		if largerBudget(&d.Policy) != nil {
 			why = "the floors that would have helped on the last days cost more than the budget"
 		}
@@ -238,7 +238,7 @@ func Plan(in Input) schemas.Decision {
 		}
 	}
 	if !requested {
-		reason, problem = schemas.NoRequests, "no resource has a known request"
+		reason, problem = schemas.NoRequests, "its pods have no known CPU or memory request"
 		if in.Requests[schemas.Memory] > 0 && !in.Policy.Names(schemas.Memory) {
 			problem = "its pods request no CPU, and neither the autoscaler nor the policy has a target for memory"
 		}
@@ -260,7 +260,7 @@ func Plan(in Input) schemas.Decision {
 		top = min(top, max(most, d.Policy.MinReplicas))
 	}
 	if d.MinReplicas > top && !classic {
-		clamp(&d, ClampNeverNeeded, d.MinReplicas, top, fmt.Sprintf("that is %g times the most pods that the component has ever needed", NeedFactor))
+		clamp(&d, ClampNeverNeeded, d.MinReplicas, top, fmt.Sprintf("floors are at most %g times the most pods that the workload has ever needed", NeedFactor))
 	}
 	if in.Formula == schemas.FormulaClassic {
 		d.MaxReplicas = d.MinReplicas + classicSpan
@@ -329,20 +329,9 @@ func Conclude(d *schemas.Decision) {
 		clamps = slices.Delete(slices.Clone(clamps), i, i+1)
 	}
 	_, top := largest(d)
-	usage, request := Quantity(top.Resource, top.Usage), Quantity(top.Resource, top.Request)
-	part := ""
-	if top.BucketLevel != 0 {
-		part = " of the part that counts"
-	}
-	bucket := fmt.Sprintf("at %s (its %s, %.3g %% quantile%s)", stamp(top.Bucket), top.Statistic, 100*top.Level, part)
-	if top.Resource == schemas.Custom {
-		d.Message += fmt.Sprintf("%s is forecast to reach %s, a pod takes %s: %s %s", Name(&top), usage, Quantity(top.Resource, top.Request*top.Utilization), Count(top.Replicas, "replica"), bucket)
-	} else {
-		d.Message += fmt.Sprintf("%s is forecast to reach %s %s: %s at %.0f %%%s of a request of %s",
-			top.Resource, usage, bucket, Count(top.Replicas, "replica"), 100*top.Utilization, Origin(top.UtilizationFrom), request)
-	}
+	d.Message += explainDemand(&top)
 	if top.Resource == schemas.Memory && d.Memory != nil {
-		d.Message += ", beside the " + Quantity(schemas.Memory, d.Memory.Own) + " that each pod holds anyway"
+		d.Message += ", not counting the " + Quantity(schemas.Memory, d.Memory.Own) + " that each pod holds without load"
 	}
 	if n := len(clamps); n > 0 {
 		c := clamps[n-1]
@@ -355,9 +344,19 @@ func Conclude(d *schemas.Decision) {
 	}
 	for _, m := range d.Mixtures {
 		if m.Resource == top.Resource && m.Statistic == top.Statistic && m.Lost > 0 && m.Weights[schemas.Network] == 0 {
-			d.Message += fmt.Sprintf("; %s is left out until it wins a day again, because it was the worse one on the last %d", schemas.Network, m.Lost)
+			d.Message += fmt.Sprintf("; the neural network is not used, because its forecasts were worse than the others on the last %s", Count(int32(m.Lost), "day"))
 		}
 	}
+}
+
+// explainDemand says how a forecast leads to a number of replicas.
+func explainDemand(x *schemas.Demand) string {
+	text := fmt.Sprintf("%s %s is forecast to reach %s around %s (%.3g %% quantile), which needs %s",
+		x.Statistic, Name(x), Quantity(x.Resource, x.Usage), stamp(x.Bucket), 100*x.Level, Count(x.Replicas, "replica"))
+	if x.Resource == schemas.Custom {
+		return fmt.Sprintf("%s if each serves %s", text, Quantity(x.Resource, x.Request*x.Utilization))
+	}
+	return fmt.Sprintf("%s if each uses %.0f %%%s of its request of %s", text, 100*x.Utilization, Origin(x.UtilizationFrom), Quantity(x.Resource, x.Request))
 }
 
 // Release gives the operator's own minReplicas back and says why. What had been
@@ -464,7 +463,7 @@ func limit(d *schemas.Decision, name string, floor int32) (after int32, why stri
 		}
 		// In 64 bits, because an operator may set a step that means "none".
 		top := int64(floorBefore(d)) + int64(p.MaxStep)
-		return int32(min(int64(floor), top)), fmt.Sprintf("the floor may rise by %d at once", p.MaxStep)
+		return int32(min(int64(floor), top)), fmt.Sprintf("maxStep lets the floor rise by at most %s in one run", Count(p.MaxStep, "replica"))
 	case ClampHold:
 		base := floorBefore(d)
 		if floor >= base || d.PreviousSince == nil || d.Time.Sub(*d.PreviousSince) >= p.Hold {
@@ -634,8 +633,13 @@ func Origin(from string) string {
 	return " (" + from + ")"
 }
 
-// Name spells what a demand is about for people: a resource or the name of a metric.
-func Name(d *schemas.Demand) string { return cmp.Or(d.Metric, string(d.Resource)) }
+// Name spells what a demand is about for people: the usage of a resource, or the name of a metric.
+func Name(d *schemas.Demand) string {
+	if d.Resource == schemas.CPU {
+		return "CPU usage"
+	}
+	return cmp.Or(d.Metric, string(d.Resource)+" usage")
+}
 
 // Quantity spells a usage or a request for people. The unit of a metric is not known.
 func Quantity(r schemas.Resource, v float64) string {
@@ -667,4 +671,4 @@ func Count(n int32, thing string) string {
 	return fmt.Sprintf("%d %ss", n, thing)
 }
 
-func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
+func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }

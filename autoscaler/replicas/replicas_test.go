@@ -330,12 +330,12 @@ func TestPlanKeepsTheWholeRecord(t *testing.T) {
 			{Resource: schemas.Memory, Statistic: schemas.Mean, Level: 0.5, Usage: gib, Bucket: now, Request: gib, Utilization: 0.7, UtilizationFrom: "policy", Replicas: 2},
 			{Resource: schemas.Memory, Statistic: schemas.Peak, Level: 0.8, Usage: 3 * gib, Bucket: now.Add(15 * time.Minute), Request: gib, Utilization: 1, UtilizationFrom: "default", Replicas: 3},
 		},
-		Clamps:           []schemas.Clamp{{Name: "MaxStep", Before: 5, After: 4, Message: "the floor may rise by 1 at once"}},
+		Clamps:           []schemas.Clamp{{Name: "MaxStep", Before: 5, After: 4, Message: "maxStep lets the floor rise by at most 1 replica in one run"}},
 		Shortage:         &schemas.Shortage{Replicas: 18, Allowed: 10, From: now.Add(30 * time.Minute)},
 		PreviousReplicas: &three, PreviousSince: &since,
 		MinReplicas: 4, MaxReplicas: 10,
 		Reason:  schemas.FloorRaised,
-		Message: "cpu is forecast to reach 1.7 cores at 2026-03-02 09:15:00Z (its mean, 80 % quantile): 5 replicas at 70 % of a request of 0.5 cores; limited to 4, because the floor may rise by 1 at once",
+		Message: "mean CPU usage is forecast to reach 1.7 cores around 2026-03-02 09:15 UTC (80 % quantile), which needs 5 replicas if each uses 70 % of its request of 0.5 cores; limited to 4, because maxStep lets the floor rise by at most 1 replica in one run",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("decision (-want +got):\n%s", diff)
@@ -348,7 +348,7 @@ func TestTheMetricThatTheAutoscalerScalesOnDecides(t *testing.T) {
 	requests := withPeaks(flat(schemas.Custom, 610, 610, 610), 700, 840, 840)
 	requests.Metric = "http_requests"
 	busy := flat(schemas.CPU, 20, 20, 20) // 29 replicas at 70 % of a core
-	ofRequests := "http_requests is forecast to reach 840, a pod takes 100: 9 replicas at 2026-03-02 09:15:00Z (its peak, 80 % quantile)"
+	ofRequests := "peak http_requests is forecast to reach 840 around 2026-03-02 09:15 UTC (80 % quantile), which needs 9 replicas if each serves 100"
 	for _, tt := range []struct {
 		name      string
 		edit      func(*schemas.Policy)
@@ -360,13 +360,13 @@ func TestTheMetricThatTheAutoscalerScalesOnDecides(t *testing.T) {
 	}{
 		{"alone", nil, "", schemas.Requests{schemas.CPU: 1, schemas.Custom: 100}, forecasts{schemas.CPU: busy, schemas.Custom: requests}, 9, ofRequests},
 		{"with a resource that it scales on too", func(p *schemas.Policy) { p.Adopt(hpa, map[schemas.Resource]float64{schemas.CPU: .8}) }, "",
-			schemas.Requests{schemas.CPU: 1, schemas.Custom: 100}, forecasts{schemas.CPU: busy, schemas.Custom: requests}, 25, "cpu is forecast to reach 20 cores"},
+			schemas.Requests{schemas.CPU: 1, schemas.Custom: 100}, forecasts{schemas.CPU: busy, schemas.Custom: requests}, 25, "mean CPU usage is forecast to reach 20 cores"},
 		{"with a resource that the policy has a target for", func(p *schemas.Policy) { p.CPUUtilization = .5 }, "",
-			schemas.Requests{schemas.CPU: 1, schemas.Custom: 100}, forecasts{schemas.CPU: busy, schemas.Custom: requests}, 40, "cpu is forecast to reach 20 cores"},
-		{"not before it has a forecast", nil, "", schemas.Requests{schemas.CPU: 1, schemas.Custom: 100}, forecasts{schemas.CPU: busy}, 29, "cpu is forecast to reach 20 cores"},
-		{"not without a target", nil, "", schemas.Requests{schemas.CPU: 1}, forecasts{schemas.CPU: busy, schemas.Custom: requests}, 29, "cpu is forecast to reach 20 cores"},
+			schemas.Requests{schemas.CPU: 1, schemas.Custom: 100}, forecasts{schemas.CPU: busy, schemas.Custom: requests}, 40, "mean CPU usage is forecast to reach 20 cores"},
+		{"not before it has a forecast", nil, "", schemas.Requests{schemas.CPU: 1, schemas.Custom: 100}, forecasts{schemas.CPU: busy}, 29, "mean CPU usage is forecast to reach 20 cores"},
+		{"not without a target", nil, "", schemas.Requests{schemas.CPU: 1}, forecasts{schemas.CPU: busy, schemas.Custom: requests}, 29, "mean CPU usage is forecast to reach 20 cores"},
 		{"whatever a pod may use at its peak", func(p *schemas.Policy) { p.PeakUtilization = 3 }, "", schemas.Requests{schemas.Custom: 100}, forecasts{schemas.Custom: requests}, 9, ofRequests},
-		{"not by the classic formula", nil, schemas.FormulaClassic, schemas.Requests{schemas.CPU: 20, schemas.Custom: 100}, forecasts{schemas.CPU: busy, schemas.Custom: requests}, 2, "cpu is forecast to reach 20 cores"},
+		{"not by the classic formula", nil, schemas.FormulaClassic, schemas.Requests{schemas.CPU: 20, schemas.Custom: 100}, forecasts{schemas.CPU: busy, schemas.Custom: requests}, 2, "mean CPU usage is forecast to reach 20 cores"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p := policy(func(p *schemas.Policy) { p.MaxReplicas = 50 })
@@ -429,7 +429,7 @@ func TestAPartOfABucketIsToldWithTheQuantileThatWasSet(t *testing.T) {
 	if got := f.PeakAt(1, of); got != part.Demands[0].Usage {
 		t.Errorf("the forecast has %g at that level, and the record %g", got, part.Demands[0].Usage)
 	}
-	if want := "70 % quantile of the part that counts)"; !strings.Contains(part.Message, want) {
+	if want := "(70 % quantile)"; !strings.Contains(part.Message, want) {
 		t.Errorf("%q lacks %q", part.Message, want)
 	}
 	if whole := plan(15 * time.Minute); whole.Demands[0].BucketLevel != 0 || !strings.Contains(whole.Message, "70 % quantile)") {
@@ -455,23 +455,23 @@ func TestADecisionSaysWhereItsTargetComesFrom(t *testing.T) {
 		message string
 	}{
 		{name: "nobody has said anything", policy: func(*schemas.Policy) {}, cpu: cpu, floor: 5,
-			want: []string{"cpu mean 0.7 default 5"}, message: "5 replicas at 70 % of a request"},
+			want: []string{"cpu mean 0.7 default 5"}, message: "5 replicas if each uses 70 % of its request"},
 		{name: "the autoscaler's own target counts for its resource alone", policy: adopting(map[schemas.Resource]float64{schemas.CPU: .5}), cpu: cpu, floor: 6,
-			want: []string{"cpu mean 0.5 " + hpa + " 6"}, message: "6 replicas at 50 % (" + hpa + ") of a request"},
+			want: []string{"cpu mean 0.5 " + hpa + " 6"}, message: "6 replicas if each uses 50 % (" + hpa + ") of its request"},
 		{name: "or for both", policy: adopting(map[schemas.Resource]float64{schemas.CPU: .6, schemas.Memory: .9}), cpu: cpu, floor: 5,
-			want: []string{"cpu mean 0.6 " + hpa + " 5", "memory mean 0.9 " + hpa + " 4"}, message: "5 replicas at 60 % (" + hpa + ") of a request"},
+			want: []string{"cpu mean 0.6 " + hpa + " 5", "memory mean 0.9 " + hpa + " 4"}, message: "5 replicas if each uses 60 % (" + hpa + ") of its request"},
 		{name: "a number that was set comes from the policy", policy: func(p *schemas.Policy) { p.CPUUtilization = .8 }, cpu: cpu, floor: 4,
-			want: []string{"cpu mean 0.8 policy 4"}, message: "4 replicas at 80 % (policy) of a request"},
+			want: []string{"cpu mean 0.8 policy 4"}, message: "4 replicas if each uses 80 % (policy) of its request"},
 		{name: "also where it is the default's", policy: func(p *schemas.Policy) {
 			p.CPUUtilizationFrom, p.MemoryUtilization = schemas.FromPolicy, .9
 		}, cpu: cpu, floor: 5,
-			want: []string{"cpu mean 0.7 policy 5", "memory mean 0.9 policy 4"}, message: "5 replicas at 70 % (policy) of a request"},
+			want: []string{"cpu mean 0.7 policy 5", "memory mean 0.9 policy 4"}, message: "5 replicas if each uses 70 % (policy) of its request"},
 		{name: "the peak has a share of its own", policy: adopting(map[schemas.Resource]float64{schemas.CPU: .5}), cpu: withPeaks(flat(schemas.CPU, 2, 2), 6, 6), floor: 9,
-			want: []string{"cpu mean 0.5 " + hpa + " 4", "cpu peak 0.7125 headroom of the target 9"}, message: "9 replicas at 71 % (headroom of the target) of a request"},
+			want: []string{"cpu mean 0.5 " + hpa + " 4", "cpu peak 0.7125 headroom of the target 9"}, message: "9 replicas if each uses 71 % (headroom of the target) of its request"},
 		{name: "which is no less than what the autoscaler wants used all the time", policy: adopting(map[schemas.Resource]float64{schemas.CPU: 1.5}), cpu: withPeaks(flat(schemas.CPU, 6, 6), 9, 9), floor: 5,
-			want: []string{"cpu mean 1.5 " + hpa + " 4", "cpu peak 2.1429 headroom of the target 5"}, message: "5 replicas at 214 % (headroom of the target) of a request"},
+			want: []string{"cpu mean 1.5 " + hpa + " 4", "cpu peak 2.1429 headroom of the target 5"}, message: "5 replicas if each uses 214 % (headroom of the target) of its request"},
 		{name: "the classic formula knows one share only", policy: adopting(map[schemas.Resource]float64{schemas.CPU: .5}), formula: schemas.FormulaClassic, cpu: cpu, floor: 4,
-			want: []string{"cpu mean 0.75 formula 4", "memory mean 0.75 formula 4"}, message: "4 replicas at 75 % of a request"},
+			want: []string{"cpu mean 0.75 formula 4", "memory mean 0.75 formula 4"}, message: "4 replicas if each uses 75 % of its request"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			d := replicas.Plan(replicas.Input{

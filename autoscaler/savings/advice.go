@@ -45,7 +45,6 @@ func (a *Advice) Leave() bool {
 // minReplicas that is enough, or 0.
 func advise(w *Workload, next *schemas.Choice, least int32, price tuning.Price, s *Saving) Advice {
 	a := Advice{MaxTooLow: s.Today.UnservableMinutes}
-	var parts []string
 	paid := s.paid(price)
 	if next != nil && paid && price.Cost(&next.Best, &next.Alone) < (1-worthwhile)*price.Cost(&next.Alone, &next.Alone) {
 		a.Floors = next.Best.Quantile > 0
@@ -54,48 +53,72 @@ func advise(w *Workload, next *schemas.Choice, least int32, price tuning.Price, 
 		}
 		a.MinReplicas, a.Stabilization = least, time.Duration(next.Best.StabilizationSeconds)*time.Second
 	}
-	if a.Apply = a.Floors && w.Borrows() && (a.Target > 0 || a.Stabilization > 0); a.Apply {
-		parts = append(parts, "switch on with tuning: apply")
-	} else if a.Floors {
-		parts = append(parts, "switch on")
-	}
-	if a.Target > 0 {
-		parts = append(parts, "target "+w.spell(a.Target))
-	}
-	if a.Stabilization > 0 {
-		parts = append(parts, fmt.Sprintf("stabilization %.0f s", a.Stabilization.Seconds()))
-	}
-	if a.MinReplicas > 0 {
-		parts = append(parts, fmt.Sprintf("minReplicas %d, since %d is more than it needs at night", a.MinReplicas, w.MinReplicas))
-	}
+	a.Apply = a.Floors && w.Borrows() && (a.Target > 0 || a.Stabilization > 0)
+	parts := a.steps(w)
 	switch {
 	case s.Days == 0:
-		parts = []string{"too little is known"}
+		parts = []string{"not simulated: no day has enough usage data"}
 	case next == nil:
-		parts = []string{"less than a week is known: ask again later"}
+		parts = []string{"no recommendation yet: that needs a week of usage"}
 	case a.Leave() && paid:
-		parts = []string{"leave it: a change no longer pays"} // as the last week shows
+		parts = []string{keep + ": in the last week, a change would have gained too little"}
 	case a.Leave() && s.Today.UnderProvisionedMinutes == 0 && next.Alone.Short == 0:
-		parts = []string{"leave it: no bad minutes"}
+		parts = []string{keep + ": it has no bad minutes"}
 	case a.Leave() && s.Advised != s.Today:
-		parts = []string{"leave it: little to gain"}
+		parts = []string{keep + ": a change would gain too little"}
 	case a.Leave():
-		parts = []string{"leave it: no rhythm"}
+		parts = []string{keep + ": floors would not help"}
 	}
-	a.Text = strings.Join(append(parts, s.remarks(w)...), ", ")
+	a.Text = s.text(w, parts...)
 	return a
+}
+
+// The beginnings of the two most common recommendations.
+const (
+	keep         = "keep the HPA as it is"
+	switchToAuto = "switch to Auto"
+)
+
+// steps says what the user has to do to follow the advice.
+func (a *Advice) steps(w *Workload) (steps []string) {
+	var settings []string
+	if a.Target > 0 {
+		settings = append(settings, "target "+w.spell(a.Target))
+	}
+	if a.Stabilization > 0 {
+		settings = append(settings, fmt.Sprintf("scale-down window %.0f s", a.Stabilization.Seconds()))
+	}
+	both := strings.Join(settings, " and ")
+	switch {
+	case a.Apply:
+		steps = append(steps, switchToAuto+" with --tuning apply, which sets "+both)
+	case a.Floors:
+		steps = append(steps, switchToAuto)
+	}
+	if both != "" && !a.Apply {
+		steps = append(steps, "set "+both+" in your autoscaler")
+	}
+	if a.MinReplicas > 0 {
+		steps = append(steps, fmt.Sprintf("lower minReplicas from %d to %d, which is enough at night", w.MinReplicas, a.MinReplicas))
+	}
+	return steps
+}
+
+// text joins the parts of a recommendation with the remarks on its workload.
+func (s *Saving) text(w *Workload, parts ...string) string {
+	return strings.Join(append(parts, s.remarks(w)...), "; ")
 }
 
 // remarks name what is wrong with a workload, whatever the advice is.
 func (s *Saving) remarks(w *Workload) (parts []string) {
 	if w.MemoryBlocks() {
-		parts = append(parts, "memory blocks scaling down")
+		parts = append(parts, "the memory target keeps the HPA from scaling down")
 	}
 	if w.Capacity[schemas.CPU].From == schemas.FromLimit && s.Today.UnderProvisionedMinutes > 0 {
-		parts = append(parts, "at the CPU limit for "+replicas.Count(int32(s.Today.UnderProvisionedMinutes), "minute"))
+		parts = append(parts, "pods were at the CPU limit for "+replicas.Count(int32(s.Today.UnderProvisionedMinutes), "minute"))
 	}
 	if n := s.Today.UnservableMinutes; n > tolerated {
-		parts = append(parts, fmt.Sprintf("maxReplicas %d is too low for %s", w.MaxReplicas, replicas.Count(int32(n), "minute")))
+		parts = append(parts, fmt.Sprintf("maxReplicas %d was too low for %s", w.MaxReplicas, replicas.Count(int32(n), "minute")))
 	}
 	return parts
 }

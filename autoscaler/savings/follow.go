@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
@@ -49,11 +48,11 @@ func (s *Saving) Resize(size *Size, from, to time.Time, price tuning.Price) erro
 		return err
 	}
 	alone, floors := &totals[0], &totals[len(totals)-1]
-	s.Advice, s.Recommended = Advice{MaxTooLow: s.Advice.MaxTooLow, Text: "no floors"}, *alone
+	s.Advice, s.Recommended = Advice{MaxTooLow: s.Advice.MaxTooLow, Text: "floors would not help"}, *alone
 	if price.CostOf(floors, alone) < (1-worthwhile)*price.CostOf(alone, alone) {
-		s.Advice.Floors, s.Advice.Text, s.Recommended = true, "switch on", *floors
+		s.Advice.Floors, s.Advice.Text, s.Recommended = true, switchToAuto, *floors
 	}
-	s.Advice.Text = strings.Join(append([]string{s.Advice.Text}, s.remarks(size.workload)...), ", ")
+	s.Advice.Text = s.text(size.workload, s.Advice.Text)
 	return nil
 }
 
@@ -67,7 +66,7 @@ func (s *Saving) withhold(w *Workload, past *tuning.Past, next *schemas.Choice, 
 		return nil
 	}
 	assumed, lacks := *w, "a load test"
-	rule := fmt.Sprintf("pods were not seen above %s in the last week, and an autoscaler never adds pods that cannot exceed its target. Run a load test that keeps them above that for three minutes, and then the report again", w.spell(needed))
+	rule := fmt.Sprintf("pods were not seen above %s in the last week. If they cannot exceed its target, the autoscaler never scales up. Run a load test that keeps them above %[1]s for three minutes, and then run the report again", w.spell(needed))
 	if needed == 0 {
 		assumed.Capacity = maps.Clone(w.Capacity)
 		assumed.Capacity[w.Load()] = schemas.Capacity{Share: 1, From: schemas.FromPolicy}
@@ -75,7 +74,7 @@ func (s *Saving) withhold(w *Workload, past *tuning.Past, next *schemas.Choice, 
 		if w.Load() == schemas.Custom {
 			setting = "loadPerPod"
 		}
-		lacks, rule = "a stated capacity", fmt.Sprintf("that assumes that a pod serves %s, which nothing shows. Measure what it serves, and state it with %s", w.spell(1), setting)
+		lacks, rule = "the measured capacity of a pod", fmt.Sprintf("that assumes that a pod can serve %s, which the data does not show. Measure what a pod can serve, and state it with %s", w.spell(1), setting)
 	}
 	totals, err := Try(&assumed, from, to, []Way{{Target: cmp.Or(s.Advice.Target, w.Target())}, {Target: target}})
 	if err != nil {
@@ -85,10 +84,10 @@ func (s *Saving) withhold(w *Workload, past *tuning.Past, next *schemas.Choice, 
 	if !(saved >= worthwhile) {
 		return nil
 	}
-	gain := fmt.Sprintf("target %s would save %.0f %%", w.spell(target), 100*saved)
-	s.Advice.Withheld = fmt.Sprintf("%s of the replica-hours (bad minutes without floors: %d instead of %d), but %s", gain, totals[1].UnderProvisionedMinutes, totals[0].UnderProvisionedMinutes, rule)
+	gain := fmt.Sprintf("target %s would save %.0f %% of the replica-hours", w.spell(target), 100*saved)
+	s.Advice.Withheld = fmt.Sprintf("%s (bad minutes without floors: %d instead of %d), but %s", gain, totals[1].UnderProvisionedMinutes, totals[0].UnderProvisionedMinutes, rule)
 	if s.Advice.Leave() && price.CostOf(&totals[1], &totals[0]) < price.CostOf(&totals[0], &totals[0]) {
-		s.Advice.Text = strings.Join(append([]string{fmt.Sprintf("leave it for now: %s, but needs %s", gain, lacks)}, s.remarks(w)...), ", ")
+		s.Advice.Text = s.text(w, fmt.Sprintf("%s for now: %s, but first needs %s", keep, gain, lacks))
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func TestFloorsComeBeforeARiseThatComesEachDay(t *testing.T) {
 	if s.Days != 7 || s.Today.UnderProvisionedMinutes < 7 || s.Floors.UnderProvisionedMinutes > s.Today.UnderProvisionedMinutes/3 {
 		t.Errorf("%d days, short for %d minutes, with floors %d; want 7 days and a third of the minutes", s.Days, s.Today.UnderProvisionedMinutes, s.Floors.UnderProvisionedMinutes)
 	}
-	if !s.Advice.Floors || s.Advice.Text != "switch on" {
+	if !s.Advice.Floors || s.Advice.Text != "switch to Auto" {
 		t.Errorf("the advice is %+v, want floors alone", s.Advice)
 	}
 	m := s.Morning
@@ -76,7 +76,7 @@ func TestFloorsComeBeforeARiseThatComesEachDay(t *testing.T) {
 
 func TestNoFloorIsAdvisedWhereItGainsNothing(t *testing.T) {
 	s := of(t, workload(2, 50, .8, steady))
-	if !s.Advice.Leave() || s.Advice.Text != "leave it: no bad minutes" || s.Floors != s.Today {
+	if !s.Advice.Leave() || s.Advice.Text != "keep the HPA as it is: it has no bad minutes" || s.Floors != s.Today {
 		t.Errorf("a steady workload has the advice %+v, and %+v with floors instead of %+v", s.Advice, s.Floors, s.Today)
 	}
 	random := rand.New(rand.NewPCG(3, 2))
@@ -90,7 +90,7 @@ func TestNoFloorIsAdvisedWhereItGainsNothing(t *testing.T) {
 		}
 		return steady(at)
 	}))
-	if s.Today.UnderProvisionedMinutes == 0 || !s.Advice.Leave() || s.Advice.Text != "leave it: no rhythm" {
+	if s.Today.UnderProvisionedMinutes == 0 || !s.Advice.Leave() || s.Advice.Text != "keep the HPA as it is: floors would not help" {
 		t.Errorf("short for %d minutes at random, with the advice %+v; want it to be left alone", s.Today.UnderProvisionedMinutes, s.Advice)
 	}
 	if s.Advised != s.Today || !slices.Equal(s.Morning.Advised, s.Morning.Today) {
@@ -124,7 +124,7 @@ func TestALowTargetAndAHighMinimumAreNoticed(t *testing.T) {
 		t.Errorf("advice %+v, %+v instead of %+v; want a minReplicas that is enough for the morning", s.Advice, s.Advised, s.Today)
 	}
 	s = of(t, workload(2, 10, .8, office))
-	if s.Advice.MaxTooLow < 7*9*60 || !strings.Contains(s.Advice.Text, "maxReplicas 10 is too low for") {
+	if s.Advice.MaxTooLow < 7*9*60 || !strings.Contains(s.Advice.Text, "maxReplicas 10 was too low for") {
 		t.Errorf("advice %+v, want to be told that ten pods are too few", s.Advice)
 	}
 }
@@ -159,11 +159,11 @@ func TestWhatIsNotKnownDoesNotCount(t *testing.T) {
 		}
 		return office(at)
 	}))
-	if s.Days != 3 || s.Today.Minutes != 3*24*60 || !strings.Contains(s.Advice.Text, "less than a week is known") {
+	if s.Days != 3 || s.Today.Minutes != 3*24*60 || !strings.Contains(s.Advice.Text, "needs a week of usage") {
 		t.Errorf("%d days with %d minutes and the advice %q, want three days and no choice", s.Days, s.Today.Minutes, s.Advice.Text)
 	}
 	s = of(t, workload(2, 50, .8, func(time.Time) float64 { return math.NaN() }))
-	if s.Days != 0 || s.Today.Minutes != 0 || s.Advice.Text != "too little is known" {
+	if s.Days != 0 || s.Today.Minutes != 0 || s.Advice.Text != "not simulated: no day has enough usage data" {
 		t.Errorf("%d days and the advice %q, want none", s.Days, s.Advice.Text)
 	}
 }

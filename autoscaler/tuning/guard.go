@@ -104,6 +104,6 @@ func (t total) worse(price Price) string {
 	if !dearer && !t.inVain() && t.with.Short <= t.alone.Short+harm {
 		return ""
 	}
-	return fmt.Sprintf("on %d of the last %d days, the component had %d bad minutes and %.0f replica-hours; with the autoscaler alone, it would have been %d minutes and %.0f replica-hours",
+	return fmt.Sprintf("on %d of the last %d days, the workload had %d bad minutes and %.0f replica-hours; with the autoscaler alone, it would have had %d bad minutes and %.0f replica-hours",
 		t.days, Days, t.with.Short, t.with.Hours, t.alone.Short, t.alone.Hours)
 }

@@ -159,7 +159,7 @@ func TestAWeekShowsHowAComponentIsBestScaled(t *testing.T) {
 	}
 
 	said := web.Explain()
-	for _, part := range []string{"In the last 7 days, the autoscaler alone would have had", "With self-scaling's floor, it would have been 0 bad minutes, with"} {
+	for _, part := range []string{"In a simulation of the last 7 days, the autoscaler alone had", "With floors, it had 0 bad minutes and"} {
 		if !strings.Contains(said, part) {
 			t.Errorf("%q lacks %q", said, part)
 		}

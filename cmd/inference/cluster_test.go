@@ -241,13 +241,13 @@ func TestEveryComponentIsDoneAsItsPolicySays(t *testing.T) {
 		"web":      {schemas.FloorRaised, 18, schemas.Auto, true, "6 cores"},
 		"keda":     {schemas.FloorRaised, 18, schemas.Auto, true, "6 cores"},
 		"alone":    {schemas.FloorRaised, 18, schemas.Auto, true, "6 cores"},
-		"bare":     {schemas.NoAutoscaler, 1, schemas.Auto, false, "Deployment/bare has no autoscaler: make a HorizontalPodAutoscaler for it, or set createHPA"},
+		"bare":     {schemas.NoAutoscaler, 1, schemas.Auto, false, "Deployment/bare has no autoscaler: create a HorizontalPodAutoscaler for it, or set createHPA"},
 		"classic":  {schemas.FloorRaised, 10, schemas.Auto, true, "the classic formula ends at 10"},
 		"bounded":  {schemas.FloorRaised, 18, schemas.Auto, true, "6 cores"},
 		"shadowed": {schemas.FloorRaised, 18, schemas.Shadow, false, "6 cores"},
 		"quiet":    {schemas.NotManaged, 2, schemas.Off, false, "the mode is Off"},
 		"taken":    {schemas.TargetNotScalable, 1, schemas.Auto, false, "Deployment/taken is scaled by HorizontalPodAutoscaler/other and HorizontalPodAutoscaler/taken"},
-		"broken":   {schemas.InvalidPolicy, 2, schemas.Shadow, false, "maxReplicas must be from minReplicas (31) to 100000, but is 30"},
+		"broken":   {schemas.InvalidPolicy, 2, schemas.Shadow, false, "minReplicas (31) exceeds maxReplicas (30)"},
 		"misspelt": {schemas.InvalidPolicy, 2, schemas.Shadow, false, `profile must be one of classic, default, but is "fast"`},
 		"gone":     {schemas.TargetNotScalable, 1, schemas.Shadow, false, "it is not in the cluster"},
 	}
@@ -402,7 +402,7 @@ func TestAFloorComesAndGoes(t *testing.T) {
 				return // the object that Events are attached to is another one, or none
 			}
 			events := in.events(t, "ScalingPolicy/shop")
-			if len(events) != 2 || !strings.Contains(events[0].Message, "web: minReplicas 2 -> 18: cpu is forecast to reach") ||
+			if len(events) != 2 || !strings.Contains(events[0].Message, "web: minReplicas 2 -> 18: mean CPU usage is forecast to reach") ||
 				!strings.Contains(events[1].Message, "web: minReplicas 18 -> 2: ") || !strings.Contains(events[1].Message, tt.why) {
 				t.Errorf("Events %v, want one that says it was raised, and one that says why it was given back", events)
 			}

@@ -458,7 +458,7 @@ func foreign(a *Autoscaler) string {
 	// Any other owner is treated like a tool that deploys the autoscaler.
 	if loan.CopiedByKEDA(a.Object) {
 		o := cmp.Or(metav1.GetControllerOfNoCopy(a.Object), &a.Object.GetOwnerReferences()[0])
-		return fmt.Sprintf("%s is kept by %s/%s", a, o.Kind, o.Name)
+		return fmt.Sprintf("%s is managed by %s/%s", a, o.Kind, o.Name)
 	}
 	if _, ok := annotations[AnnotationContested]; ok {
 		return a.Contest()
@@ -534,7 +534,7 @@ func (s *Autoscalers) vertical(target Ref, user *Autoscaler, requests schemas.Re
 		controlled := controlledBy(v)
 		for _, r := range schemas.Resources() {
 			if by[r] && controlled[r] {
-				return fmt.Sprintf("VerticalPodAutoscaler/%s moves the %s requests of %s", v.GetName(), r, target)
+				return fmt.Sprintf("VerticalPodAutoscaler/%s changes the %s requests of %s", v.GetName(), r, target)
 			}
 		}
 	}

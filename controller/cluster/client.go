@@ -82,7 +82,7 @@ func Config(kubeconfig, context string) (config *rest.Config, namespace string, 
 	config, err = loader.ClientConfig()
 	switch {
 	case clientcmd.IsEmptyConfig(err):
-		return nil, "", schemas.Errorf(schemas.CodeInvalidConfig, "no cluster: this process runs in none, and neither $KUBECONFIG nor ~/.kube/config names one")
+		return nil, "", schemas.Errorf(schemas.CodeInvalidConfig, "no Kubernetes cluster is configured: set KUBECONFIG, or create ~/.kube/config")
 	case err != nil:
 		return nil, "", schemas.Errorf(schemas.CodeInvalidConfig, "no cluster: %w", err)
 	}

@@ -71,7 +71,7 @@ func (c *Component) Unscaled(p *schemas.Policy) string {
 	if p.Mode != schemas.Auto || p.CreateHPA || len(c.Owner.Users) > 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s has no autoscaler: make a HorizontalPodAutoscaler for it, or set createHPA in the %s to have one made", c.Ref(), v1alpha1.Kind)
+	return fmt.Sprintf("%s has no autoscaler: create a HorizontalPodAutoscaler for it, or set createHPA in the %s to let self-scaling create one", c.Ref(), v1alpha1.Kind)
 }
 
 // BasePolicy returns the policy without the operator's settings. It is the default

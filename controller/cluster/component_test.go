@@ -147,7 +147,7 @@ func TestOddPodsLeaveTheOthersAlone(t *testing.T) {
 		"default/shop/daemon: DaemonSet/d has no scale subresource",
 		"default/shop/job: Thing/t has no scale subresource",
 		"default/shop/orphan: the scale of ReplicaSet/gone cannot be read",
-		"default/shop/twin: its labels are on the pods of 2 workloads, such as pods that stand alone and Thing/two",
+		"default/shop/twin: its labels are on the pods of 2 workloads, such as pods without an owner and Thing/two",
 		"default/shop/web: 2 of Deployment/web map[cpu:0.25 memory:2.68435456e+08]",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

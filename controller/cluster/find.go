@@ -268,7 +268,7 @@ func (w *workloads) active(ctx context.Context, all []*found) []*found {
 
 func describe(r Ref) string {
 	if r.Kind == "" {
-		return "pods that stand alone"
+		return "pods without an owner"
 	}
 	return r.String()
 }

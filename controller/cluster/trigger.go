@@ -214,5 +214,5 @@ func (all triggers) unknown(name string) string {
 	case !t.forEachPod():
 		return "its target is not a known value for each pod (AverageValue)"
 	}
-	return "a replay follows one queue only"
+	return "only one queue can be simulated"
 }

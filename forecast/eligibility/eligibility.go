@@ -74,17 +74,17 @@ func Judge(s *schemas.Series, season int, now time.Time) schemas.Grade {
 		g.Message = fmt.Sprintf("%s: %s has been measured for %s; %s are needed", Insufficient, s.Name(), time.Duration(m.Len())*s.Step, time.Duration(day)*s.Step)
 		return g
 	case have < need:
-		g.Message = fmt.Sprintf("%s: %s was measured in %d buckets; %d are needed", Insufficient, s.Name(), have, need)
+		g.Message = fmt.Sprintf("%s: %s was measured in %d intervals; %d are needed", Insufficient, s.Name(), have, need)
 		return g
 	}
 	next := ""
 	for _, r := range requirements {
 		if g.Days < r.days {
-			next = fmt.Sprintf("%s takes part from %g days on", said(r.opens), r.days)
+			next = fmt.Sprintf("from %g days on, forecasts also use %s", r.days, said(r.opens))
 			break
 		}
 		if need := r.buckets(day); have < need {
-			next = fmt.Sprintf("%s takes part once %d buckets are measured, of which there are %d", said(r.opens), need, have)
+			next = fmt.Sprintf("forecasts also use %s once %d intervals are measured, and %d are so far", said(r.opens), need, have)
 			break
 		}
 		g.Stage = r.stage
@@ -98,12 +98,12 @@ func Judge(s *schemas.Series, season int, now time.Time) schemas.Grade {
 		g.Message += fmt.Sprintf(" and in %d %% of the last week", int(100*g.Valid))
 	}
 	if next == "" {
-		next = "every forecaster takes part"
+		next = "that is enough for all forecasters"
 	}
 	g.Message += ": " + next
 	if age := Age(s, now); age > freshAge(s) {
 		g.Stale = true
-		g.Message += fmt.Sprintf("; its newest sample is %s old, which makes the quantiles wider", age)
+		g.Message += fmt.Sprintf("; its newest sample is %s old, which makes the forecast less certain", age)
 	}
 	return g
 }
@@ -117,9 +117,9 @@ func Age(s *schemas.Series, now time.Time) time.Duration {
 func said(opens string) string {
 	switch opens {
 	case schemas.Bank:
-		return "the bank of simple methods"
+		return "the statistical models"
 	case schemas.Network:
-		return "the network"
+		return "the neural network"
 	}
 	return opens
 }

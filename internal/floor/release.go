@@ -7,7 +7,7 @@ const (
 	Paused      = "it is paused"
 	NoHPAWanted = "createHPA is not set"
 	// OnlyTuning restores the user's target and window, and leaves the floor.
-	OnlyTuning = "its target and window are no longer safe"
+	OnlyTuning = "its tuned CPU target and scale-down window are no longer safe"
 )
 
 // Facts are what is known about a workload that has a floor. What is unknown has the zero value, and ends

@@ -69,9 +69,9 @@ func (e *Evidence) Judge(t *Trial, now time.Time) Verdict {
 	case sum.With.Hours-sum.Alone.Hours > max(t.Budget*sum.Alone.Hours, hours): // a budget always allows one pod
 		return Verdict{Message: fmt.Sprintf("Floors would have exceeded the budget of %.0f %%. %s", 100*t.Budget, results)}
 	case cost(sum.With, sum.Starts.With) < cost(sum.Alone, sum.Starts.Alone):
-		return Verdict{Ready: true, Message: fmt.Sprintf("%s That pays at the protection %s, within the budget of %.0f %%.", results, t.Protection, 100*t.Budget)}
+		return Verdict{Ready: true, Message: fmt.Sprintf("%s That is worth the cost at the protection %s, and within the budget of %.0f %%.", results, t.Protection, 100*t.Budget)}
 	}
-	return Verdict{Message: fmt.Sprintf("Floors would not have paid at the protection %s. %s", t.Protection, results)}
+	return Verdict{Message: fmt.Sprintf("Floors would not have been worth their cost at the protection %s. %s", t.Protection, results)}
 }
 
 // total adds up the days of a trial, or says what is missing.

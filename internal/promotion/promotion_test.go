@@ -64,8 +64,8 @@ func TestOnlyCompleteResultsThatPayPromote(t *testing.T) {
 		"half a day":       {threeDaysAgo(func(b *daily.Balance) { b.Minutes = 720 }), false, "and has 2"},
 		"a day in Auto":    {threeDaysAgo(func(b *daily.Balance) { b.Shadow = false }), false, "and has 2"},
 		"a wrong model":    {always(func(b *daily.Balance) { b.Matched = 100 }), false, "cannot be trusted"},
-		"no difference":    {always(func(b *daily.Balance) { b.With = b.Alone }), false, "would not have paid"},
-		"too dear":         {always(func(b *daily.Balance) { b.With.Short = 19 }), false, "would not have paid"},
+		"no difference":    {always(func(b *daily.Balance) { b.With = b.Alone }), false, "would not have been worth their cost"},
+		"too dear":         {always(func(b *daily.Balance) { b.With.Short = 19 }), false, "would not have been worth their cost"},
 		"cheap, but worse": {always(func(b *daily.Balance) { b.With = daily.Scaling{Short: 21, Hours: 200} }), false, "added bad minutes"},
 		"over budget":      {always(func(b *daily.Balance) { b.With.Hours = 400 }), false, "exceeded the budget of 50 %"},
 	} {

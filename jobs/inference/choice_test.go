@@ -26,7 +26,7 @@ func TestARunFollowsTheNightlyChoice(t *testing.T) {
 	if d := s.decision(t, "web"); d.Reason != schemas.NothingToGain {
 		t.Errorf("web: %s, want no floor, as chosen", d.Message)
 	}
-	if d := s.decision(t, "db"); d.Reason != schemas.FloorRaised || !strings.HasSuffix(d.Message, "not replayed: it is odd") {
+	if d := s.decision(t, "db"); d.Reason != schemas.FloorRaised || !strings.HasSuffix(d.Message, "cannot be simulated: it is odd") {
 		t.Errorf("db: %s, want a floor and why there is no choice", d.Message)
 	}
 }

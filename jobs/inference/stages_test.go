@@ -90,16 +90,16 @@ func TestStagesOfHistory(t *testing.T) {
 		},
 		{
 			name: "a day, half of which is missing", usage: without(since(now.Add(-day), lively), 23*time.Hour, 10*time.Hour), reason: schemas.InsufficientData,
-			says: []string{"Insufficient data: cpu was measured in 44 buckets; 48 are needed"}, least: 1, most: 1,
+			says: []string{"Insufficient data: cpu was measured in 44 intervals; 48 are needed"}, least: 1, most: 1,
 		},
 		{
 			name: "a day: yesterday is repeated", usage: since(now.Add(-day), lively), reason: schemas.FloorRaised, stage: schemas.StageDay,
-			says: []string{"cpu has been measured for 1 day: the bank of simple methods takes part from 2 days on"}, least: 15, most: 30, by: []string{schemas.SeasonalNaive},
+			says: []string{"cpu has been measured for 1 day: from 2 days on, forecasts also use the statistical models"}, least: 15, most: 30, by: []string{schemas.SeasonalNaive},
 			medians: map[int]float64{at(9): 6, at(20): 1},
 		},
 		{
 			name: "two days: the bank takes part", usage: since(now.Add(-2*day), lively), reason: schemas.FloorRaised, stage: schemas.StageBank,
-			says: []string{"cpu has been measured for 2 days: the network takes part from 3 days on"}, least: 16, most: 24, by: []string{schemas.SeasonalNaive, schemas.Bank},
+			says: []string{"cpu has been measured for 2 days: from 3 days on, forecasts also use the neural network"}, least: 16, most: 24, by: []string{schemas.SeasonalNaive, schemas.Bank},
 			medians: map[int]float64{at(9): 6, at(20): 1},
 		},
 		{
@@ -116,7 +116,7 @@ func TestStagesOfHistory(t *testing.T) {
 		},
 		{
 			name: "nothing from the last hour: the quantiles are wider", usage: without(since(now.Add(-9*day), lively), 75*time.Minute, 0),
-			reason: schemas.FloorRaised, stage: schemas.StageWeek, says: []string{"its newest sample is 1h15m0s old, which makes the quantiles wider"},
+			reason: schemas.FloorRaised, stage: schemas.StageWeek, says: []string{"its newest sample is 1h15m0s old, which makes the forecast less certain"},
 			least: 17, most: 20, medians: map[int]float64{at(9): 6, at(20): 1},
 		},
 		{

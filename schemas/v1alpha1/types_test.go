@@ -78,7 +78,7 @@ spec:
 func TestBoundsThatDoNotFitTogetherAreAnErrorThatNamesThePolicy(t *testing.T) {
 	p := parse(t, "metadata: {namespace: ns, name: shop}\nspec: {service: shop, minReplicas: 20, components: [{name: web}]}")
 	_, err := p.Policy("web", schemas.DefaultPolicy())
-	want := "ScalingPolicy ns/shop: component web: maxReplicas must be from minReplicas (20) to 100000, but is 10"
+	want := "ScalingPolicy ns/shop: component web: minReplicas (20) exceeds maxReplicas (10)"
 	if err == nil || err.Error() != want || schemas.CodeOf(err) != schemas.CodeInvalidConfig {
 		t.Errorf("error %v, want %s", err, want)
 	}

@@ -118,7 +118,8 @@ func TestJobsByHand(t *testing.T) {
 		// A busy API answers with the number that it has seen last, which may be a minute old.
 		eventually(t, "explain tells of the floor and the target", 90*time.Second, func() error {
 			out, err := r.selfscale(t, address, token, "explain", r.namespace+"/shop/web")
-			if want := fmt.Sprintf("%d %% (HorizontalPodAutoscaler/web-0)", utilization); err == nil && !(strings.Contains(out, "The floor is "+floor+": it is in force") && strings.Contains(out, want)) {
+			unwrapped := strings.Join(strings.Fields(out), " ")
+			if want := fmt.Sprintf("%d %% (HorizontalPodAutoscaler/web-0)", utilization); err == nil && !(strings.Contains(unwrapped, "The floor is "+floor+" replicas, instead of") && strings.Contains(unwrapped, want)) {
 				err = fmt.Errorf("want %s and %s in\n%s", floor, want, out)
 			}
 			return err

@@ -60,7 +60,7 @@ func TestALiveFloorFollowsTheUsage(t *testing.T) {
 	k := r.plugin(t)
 	eventually(t, "the policy and explain tell of it", 3*time.Minute, func() error {
 		out, err := k.run(t, "explain", id.String())
-		if s := r.status(t, "web"); err != nil || !strings.Contains(out, "The live floor is ") || !strings.HasPrefix(s.Message, "the live floor is ") {
+		if s := r.status(t, "web"); err != nil || !strings.Contains(out, "The real-time floor is ") || !strings.HasPrefix(s.Message, "the real-time floor is ") {
 			return fmt.Errorf("the status is %+v, and explain says (%v):\n%s", s, err, out)
 		}
 		t.Logf("explain says:\n%s", out)

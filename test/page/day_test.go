@@ -66,7 +66,7 @@ func TestOneFloorOverADay(t *testing.T) {
 			p.goTo("#/components/" + path(c))
 			p.until("there is one floor", fmt.Sprintf(sameFloor, path(c)))
 			var why string
-			if p.eval(`document.querySelector('.floor p').textContent`, &why); strings.HasPrefix(why, "The newest usage") {
+			if p.eval(`document.querySelector('.floor p').textContent`, &why); strings.HasPrefix(why, "This is a real-time floor") {
 				live[c.Policy.Mode]++
 				shown[c.Policy.Mode] = path(c)
 			}

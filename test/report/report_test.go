@@ -74,7 +74,7 @@ func TestAReportOnTwoWeeksOfACluster(t *testing.T) {
 	if used+server > processor || peak > memory || page.Size() > size {
 		t.Errorf("want at most %s of processor time, %d MiB, and a page of %d kB", processor, memory, size/1000)
 	}
-	if head := fmt.Sprintf("7 days of %d workloads", *count); !strings.HasPrefix(table.String(), head) || strings.Contains(table.String(), "not replayed") {
+	if head := fmt.Sprintf("7 days of %d workloads", *count); !strings.HasPrefix(table.String(), head) || strings.Contains(table.String(), "not simulated") {
 		t.Errorf("the report must begin with %q, and have a result for each workload", head)
 	}
 }

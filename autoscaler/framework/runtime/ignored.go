@@ -66,7 +66,7 @@ func recentIncident(c *framework.Candidate) string {
 	}
 	why := "it was far above all other days"
 	if strings.HasPrefix(last.Name, eventPrefix) {
-		why = fmt.Sprintf("it was that of %q", last.Name)
+		why = fmt.Sprintf("it is in the ignored period %q", last.Name)
 	}
 	return fmt.Sprintf("; the usage from %s to %s UTC is ignored, because %s", from.Format("2006-01-02 15:04"), to.Format("15:04"), why)
 }

@@ -133,11 +133,11 @@ func (s *Session) Permit(ctx context.Context, results []Result) {
 // remark says why a decision follows no nightly choice, or not all of it.
 func remark(c *framework.Candidate, d *schemas.Decision) {
 	if l := c.Plateau; l != nil {
-		d.Message += fmt.Sprintf("; the autoscaler keeps its own target, because the pods went flat at %s each on %s", replicas.Quantity(schemas.CPU, l.Cores), l.At.UTC().Format("2006-01-02 15:04Z"))
+		d.Message += fmt.Sprintf("; the autoscaler keeps its own target, because the usage of each pod stayed flat at %s on %s, as if it could not use more", replicas.Quantity(schemas.CPU, l.Cores), l.At.UTC().Format("2006-01-02 15:04 UTC"))
 	}
 	d.Message += recentIncident(c)
 	if c.NotReplayed != "" {
-		d.Message += "; the last week is not replayed: " + c.NotReplayed
+		d.Message += "; there is no nightly tuning, because the last week cannot be simulated: " + c.NotReplayed
 	}
 }
 

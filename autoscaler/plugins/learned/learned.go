@@ -42,7 +42,7 @@ func (p *Bank) Forecast(_ context.Context, state *framework.CycleState, c *frame
 	}
 	f, ok := a.Bank()
 	if !ok {
-		return nil, framework.NewStatus(framework.Rejected, schemas.InsufficientData, fmt.Sprintf("the bank has no candidate for every step of %s", r))
+		return nil, framework.NewStatus(framework.Rejected, schemas.InsufficientData, fmt.Sprintf("the statistical models cannot forecast the whole period for %s", r))
 	}
 	errors := framework.BacktestErrors{}
 	for b, band := range schemas.Bands(steps) {
@@ -161,7 +161,7 @@ func analyse(state *framework.CycleState, c *framework.Candidate, r schemas.Reso
 		}
 		var ok bool
 		if a.Analysis, ok = hedge.Analyse(s, season, steps); !ok {
-			a.status = framework.NewStatus(framework.Rejected, schemas.InsufficientData, fmt.Sprintf("%s has too few measured buckets to try the bank's candidates out", r))
+			a.status = framework.NewStatus(framework.Rejected, schemas.InsufficientData, fmt.Sprintf("%s has too few measurements to test the statistical models", r))
 		}
 	}
 	state.WriteWorking(analysisKey{r}, a)

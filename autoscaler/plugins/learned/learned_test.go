@@ -94,7 +94,7 @@ func TestWhatTheNetworkNeeds(t *testing.T) {
 		{name: "three days and a network", models: quarterly, buckets: 3 * day},
 		{name: "no model", models: learned.NewLibrary(), buckets: 3 * day, reason: schemas.NoForecast, says: "no trained network has been accepted yet"},
 		{name: "a model whose network was not accepted", models: bankOnly, buckets: 3 * day, reason: schemas.NoForecast, says: "no trained network has been accepted yet"},
-		{name: "a quarter of an hour less than three days", models: quarterly, buckets: 3*day - 1, reason: schemas.InsufficientData, says: "the network takes part from 3 days on"},
+		{name: "a quarter of an hour less than three days", models: quarterly, buckets: 3*day - 1, reason: schemas.InsufficientData, says: "from 3 days on, forecasts also use the neural network"},
 		{name: "a network for another step", models: accepted(schemas.Model{Step: time.Hour}), buckets: 3 * day, reason: schemas.NoForecast, says: "trained on steps of 1h0m0s, but cpu has 15m0s"},
 		{name: "a network for any step", models: accepted(schemas.Model{}), buckets: 3 * day},
 		{name: "samples that are a day old", models: quarterly, buckets: 4 * day, edit: func(c *framework.Candidate) {

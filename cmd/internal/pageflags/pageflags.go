@@ -33,7 +33,7 @@ func (o *Flags) Register(f *flag.FlagSet) {
 	o.RegisterPrices(f)
 	f.StringVar(&o.Login.Issuer, "login-issuer", "", "`URL` of the cluster's OIDC provider, through which people log in (default: no login)")
 	f.StringVar(&o.Login.ClientID, "login-client-id", "", "`ID` of a client there, whose tokens the cluster accepts")
-	f.StringVar(&o.Login.URL, "login-url", "", "`URL` of the page, as browsers see it")
+	f.StringVar(&o.Login.URL, "login-url", "", "`URL` of the web UI, as browsers see it")
 	f.StringVar(&o.Login.Scopes, "login-scopes", DefaultScopes, "`scopes` to ask for, besides openid; of the default ones, only those that the provider offers")
 	f.StringVar(&o.Login.Secrets, "login-secrets", "", "`folder` with the file sessionKey and, if the provider needs them, clientSecret and ca.crt")
 }

@@ -233,7 +233,7 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minRe
 			binder: bind.FloorName, code: framework.Rejected, reason: schemas.TargetNotScalable,
 			message: "Deployment/web is scaled by HorizontalPodAutoscaler/other and ScaledObject/web"},
 		{name: "a vertical autoscaler of CPU: none", cluster: workload("Deployment", both) + userHPA + vpa(""),
-			binder: bind.FloorName, code: framework.Rejected, reason: schemas.TargetNotScalable, message: "VerticalPodAutoscaler/web moves the cpu requests of Deployment/web"},
+			binder: bind.FloorName, code: framework.Rejected, reason: schemas.TargetNotScalable, message: "VerticalPodAutoscaler/web changes the cpu requests of Deployment/web"},
 		{name: "a vertical autoscaler of another resource: a floor", cluster: workload("Deployment", both) + userHPA + vpa(`, resourcePolicy: {containerPolicies: [{containerName: "*", controlledResources: [memory]}]}`),
 			where: "horizontalpodautoscalers/web minReplicas", binder: bind.FloorName},
 		{name: "a vertical autoscaler that only recommends: a floor", cluster: workload("Deployment", both) + userHPA + vpa(`, updatePolicy: {updateMode: "Off"}`),
@@ -623,7 +623,7 @@ func TestWhatIsGivenBackInOursIsNotAboveItsMaximum(t *testing.T) {
 func TestAnAutoscalerOfTheSameNameIsNotTakenOver(t *testing.T) {
 	f := start(t, workload("Deployment", both)+strings.NewReplacer("name: web, uid: hpa", "name: shop-web", "name: web}", "name: elsewhere}").Replace(userHPA))
 	st := f.bind(5, now)
-	if st.Code() != framework.Rejected || !strings.Contains(st.Message(), "HorizontalPodAutoscaler/shop-web is there already") {
+	if st.Code() != framework.Rejected || !strings.Contains(st.Message(), "HorizontalPodAutoscaler/shop-web already exists") {
 		t.Errorf("%s %q, want a rejection", st.Code(), st.Message())
 	}
 }

@@ -78,7 +78,7 @@ func (w *Writer) bindOwned(ctx context.Context, c *cluster.Component, k *framewo
 	target := loan.Target.Live(whole)
 	status := w.carryOut(ctx, a, k.Now, wish{floor.Intent{Action: floor.Decide, Decision: d, OwnedTarget: &target}, whole})
 	if apierrors.IsAlreadyExists(status.Err()) || status.IsSuccess() && !a.Owned() {
-		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, a.String()+" is there already, for something else")
+		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, a.String()+" already exists, and self-scaling did not create it for this workload")
 	}
 	if status.IsSuccess() {
 		c.Owner.Ours = a

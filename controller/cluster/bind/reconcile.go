@@ -60,7 +60,7 @@ func Sweep(ctx context.Context, client *cluster.Client, now time.Time, giveBack 
 }
 
 // replaced is the reason for the deletion of an autoscaler that self-scaling created.
-const replaced = "the user has created an autoscaler"
+const replaced = "you have created your own autoscaler"
 
 // upkeep returns the wishes for autoscalers with a record: to give back what may no longer be held, and
 // otherwise the verb. It calls giveBack from one goroutine at a time.
@@ -78,7 +78,7 @@ func upkeep(all *cluster.Autoscalers, otherwise floor.Action, giveBack GiveBack)
 		}
 		id, err := componentOf(a)
 		if err != nil {
-			return wish{Intent: floor.Intent{Action: floor.Remove, Why: "its annotations do not tell whose it is"}}
+			return wish{Intent: floor.Intent{Action: floor.Remove, Why: "its annotations do not name its workload"}}
 		}
 		conflict := owner.Conflict
 		if ours { // only the reason deletes it

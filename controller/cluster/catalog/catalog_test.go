@@ -95,7 +95,7 @@ spec: {service: old, mode: Auto, profile: fast}
 	}
 	want := []string{
 		"default/shop/web: Auto 1..3, Deployment/web, profile classic, requests 0.5, Events at ScalingPolicy/shop",
-		"default/shop/api: Shadow 1..10, Deployment/api, requests 0.5, Events at ScalingPolicy/shop, problem: ScalingPolicy default/shop: component api: maxReplicas must be from minReplicas (11) to 100000, but is 10",
+		"default/shop/api: Shadow 1..10, Deployment/api, requests 0.5, Events at ScalingPolicy/shop, problem: ScalingPolicy default/shop: component api: minReplicas (11) exceeds maxReplicas (10)",
 		"default/bank/teller: Shadow 1..10, Deployment/teller, requests 0.5, Events at Deployment/teller, give back: the mode is Shadow",
 		`default/old/relic: Shadow 1..10, Deployment/relic, requests 0.5, Events at ScalingPolicy/old, problem: ScalingPolicy default/old: component relic: profile must be one of classic, default, but is "fast"`,
 		"default/odd/ball: Shadow 1..10, Deployment/ball, requests 0.5, Events at Deployment/ball, problem: ScalingPolicy default/later: json: cannot unmarshal array into",

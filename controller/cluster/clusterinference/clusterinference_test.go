@@ -258,7 +258,7 @@ status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
 		t.Fatal(err)
 	}
 	for _, d := range set.Decisions {
-		if d.Component.Component == "web" && !strings.HasPrefix(d.Message, "http_requests is forecast to reach 880, a pod takes 100: 9 replicas") {
+		if d.Component.Component == "web" && !(strings.Contains(d.Message, "http_requests is forecast to reach 880 ") && strings.Contains(d.Message, "needs 9 replicas if each serves 100")) {
 			t.Errorf("decision about %s: %s", d.Component, d.Message)
 		}
 	}

@@ -114,9 +114,9 @@ func TestAPolicyWithoutEffectSaysSo(t *testing.T) {
 		f.server.Load("helm", strings.Replace(policy("shop", "mode: Auto"), "name: shop", "name: "+name, 1))
 	}
 	f.turn()
-	f.wantNote("shop", "no effect: x counts")
+	f.wantNote("shop", "overridden by x")
 	f.wantNote("x", "")
-	f.wantNote("z", "no effect: x counts")
+	f.wantNote("z", "overridden by x")
 }
 
 func TestANameStaysWithItsWorkload(t *testing.T) {

@@ -218,7 +218,7 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 		out.Problem = err.Error()
 	case own != nil && own.UID == "":
 		// Somebody created it at this moment. The next turn reads it.
-		out.Problem = "its policy was made just now"
+		out.Problem = "its ScalingPolicy has only just been created"
 	default:
 		out.Mode, out.Unscaled, out.Settings = policy.Mode, c.Unscaled(&policy), settings(&policy)
 		out.Defaults = policy.Defaults
@@ -348,7 +348,7 @@ func (cl *Cluster) unwanted(keep func(schemas.ComponentID) bool, read func() wis
 		// A workload without labels is found by its autoscaler, which may have been restored since the last look.
 		restored := c == nil && recorded != nil && !recorded[id.String()]
 		if c == nil && !keep(id) && !restored {
-			return floor.Facts{Gone: "the component is gone"}.Reason()
+			return floor.Facts{Gone: "the workload is gone"}.Reason()
 		}
 		if c == nil { // not discovered yet
 			c, ours = cluster.Undiscovered(id, cl.opts.Scope), false // whether it may keep its autoscaler is unknown

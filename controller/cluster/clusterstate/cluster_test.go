@@ -169,7 +169,7 @@ func TestDiscover(t *testing.T) {
 		{"a new service is in mode Shadow", workload("shop", "web", "-"), seen(schemas.Shadow, none)},
 		{"what its operator wants", workload("shop", "web", "") + policy("shop", "mode: Auto"), seen(schemas.Auto, none)},
 		{"no autoscaler", workload("shop", "web", "-") + policy("shop", "mode: Auto"), seen(schemas.Auto, func(c *controller.Component) {
-			c.Unscaled = "Deployment/web has no autoscaler: make a HorizontalPodAutoscaler for it, or set createHPA in the ScalingPolicy to have one made"
+			c.Unscaled = "Deployment/web has no autoscaler: create a HorizontalPodAutoscaler for it, or set createHPA in the ScalingPolicy to let self-scaling create one"
 		})},
 		{"none, and one is made", workload("shop", "web", "-") + policy("shop", "mode: Auto, createHPA: true"), seen(schemas.Auto, none)},
 		{"what they want of the component", workload("shop", "web", "") + policy("shop", `mode: Auto, components: [{name: web, mode: "Off"}]`), seen(schemas.Off, none)},
@@ -179,7 +179,7 @@ func TestDiscover(t *testing.T) {
 			c.Conflict = "Deployment/web is scaled by HorizontalPodAutoscaler/second and HorizontalPodAutoscaler/web"
 		})},
 		{"a policy that breaks a rule", workload("shop", "web", "") + policy("shop", "mode: Auto, minReplicas: 9, maxReplicas: 3"), seen("", func(c *controller.Component) {
-			c.Problem = "ScalingPolicy default/shop: component web: maxReplicas must be from minReplicas (9) to 100000, but is 3"
+			c.Problem = "ScalingPolicy default/shop: component web: minReplicas (9) exceeds maxReplicas (3)"
 		})},
 		{"a policy that cannot be read", workload("shop", "web", "") + policy("shop", "mode: Auto, maxReplicas: many"), seen("", func(c *controller.Component) {
 			c.Problem = "ScalingPolicy default/shop: json: cannot unmarshal string"

@@ -104,7 +104,7 @@ func note(p *v1alpha1.ScalingPolicy, states []controller.State) string {
 
 // overridden returns the status of a policy that has no effect, because another one counts.
 func overridden(p, counts *v1alpha1.ScalingPolicy, now time.Time) v1alpha1.ScalingPolicyStatus {
-	s := v1alpha1.ScalingPolicyStatus{ObservedGeneration: p.Generation, Note: "no effect: " + counts.Name + " counts"}
+	s := v1alpha1.ScalingPolicyStatus{ObservedGeneration: p.Generation, Note: "overridden by " + counts.Name}
 	if was := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionReady); was != nil {
 		s.Conditions = []metav1.Condition{*was}
 	}

@@ -19,7 +19,7 @@ import (
 // floors checks whether floors are written, and whether admission keeps them through a deployment.
 func (e *examination) floors(ctx context.Context) Finding {
 	const check = "Floors"
-	const cost = "each deployment resets minReplicas for a moment, and the HPA may delete the pods that a floor has started (from Kubernetes 1.37 on, it always does)"
+	const cost = "each helm upgrade or apply resets minReplicas for a moment, and the HPA may delete the pods that a floor has started (from Kubernetes 1.37 on, it always does)"
 	own := *e.client
 	own.Installation = e.Namespace
 	if e.readOnly {
@@ -42,22 +42,22 @@ func (e *examination) floors(ctx context.Context) Finding {
 		for _, w := range webhooks {
 			webhook, _ := w.(map[string]any)
 			if bundle, _, _ := unstructured.NestedString(webhook, "clientConfig", "caBundle"); bundle == "" {
-				return Finding{check, Warning, name + " has no certificate: " + cost, "see that the controller runs, and read its log"}
+				return Finding{check, Warning, name + " has no certificate: " + cost, "check that the controller runs, and read its log"}
 			}
 		}
 		switch err := admission.Probe(ctx, &own, e.watched...); {
 		case errors.Is(err, admission.ErrBypassed) && len(webhooks) > 0:
-			return Finding{check, Failure, err.Error(), "see that the controller runs, and that the API server may reach its port admissionPolicy.webhookPort; on a private GKE cluster: --set admissionPolicy.webhookPort=10250"}
+			return Finding{check, Failure, err.Error(), "check that the controller runs, and that the API server may reach its port admissionPolicy.webhookPort; on a private GKE cluster: --set admissionPolicy.webhookPort=10250"}
 		case errors.Is(err, admission.ErrBypassed):
-			return Finding{check, Failure, name + " has no effect on a dry run", "see that its MutatingAdmissionPolicyBinding exists, or --set admissionPolicy.keepFloors=webhook"}
+			return Finding{check, Failure, name + " has no effect on a dry run", "check that its MutatingAdmissionPolicyBinding exists, or --set admissionPolicy.keepFloors=webhook"}
 		case errors.Is(err, admission.ErrNoAutoscaler):
 			return Finding{check, OK, name + " is installed, and " + err.Error(), ""}
 		case err != nil:
-			return Finding{check, Unknown, name + " is installed, but cannot be tried: " + err.Error(), "ask again as somebody who may patch autoscalers, or run helm test"}
+			return Finding{check, Unknown, name + " is installed, but cannot be tried: " + err.Error(), "run doctor as a user who may patch autoscalers, or run helm test"}
 		}
-		return Finding{check, OK, name + " keeps them through deployments, as a dry run shows", ""}
+		return Finding{check, OK, name + " keeps the floors through a helm upgrade or apply, as a dry run shows", ""}
 	}
-	return Finding{check, Warning, "no admission keeps them: " + cost, "--set admissionPolicy.keepFloors=webhook, or policy where the cluster serves MutatingAdmissionPolicies"}
+	return Finding{check, Warning, "no admission webhook or policy protects the floors: " + cost, "--set admissionPolicy.keepFloors=webhook, or policy where the cluster serves MutatingAdmissionPolicies"}
 }
 
 // leftOver checks that a read-only installation has no floors from before, which it could never release.
@@ -70,5 +70,5 @@ func (e *examination) leftOver(ctx context.Context, check string, own *cluster.C
 		return Finding{check, Failure, fmt.Sprintf("the installation is read-only, and cannot release the %d autoscalers that it has changed before, such as %s in %s", len(floors), floors[0].Autoscaler, floors[0].Namespace),
 			"selfscale release --all --installation " + e.Namespace}
 	}
-	return Finding{check, OK, "none are written, because the installation is read-only", "to write them: --set readOnly=false"}
+	return Finding{check, OK, "no floors are written, because the installation is read-only", "to write them: --set readOnly=false"}
 }

@@ -158,7 +158,7 @@ const (
 func unasked(check string, err error) Finding {
 	f := Finding{Check: check, Verdict: Unknown, Message: err.Error()}
 	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
-		f.Remedy = "ask again as somebody who may read this"
+		f.Remedy = "run doctor as a user who may read this"
 	}
 	return f
 }
@@ -225,7 +225,7 @@ func (e *examination) usage(ctx context.Context) Finding {
 	case schemas.CodeOf(err) == schemas.CodeInvalidConfig && !errors.As(err, &refused):
 		return Finding{check, Failure, err.Error(), "until then no usage is measured; to read the metrics API instead: --set prometheus.url="}
 	case err != nil:
-		return Finding{check, Unknown, err.Error(), "see that it runs, and ask as somebody who may use services/proxy in its namespace"}
+		return Finding{check, Unknown, err.Error(), "check that it runs, and run doctor as a user who may use services/proxy in its namespace"}
 	}
 	return Finding{check, OK, url + " has the metrics that usage is read from", ""}
 }
@@ -252,7 +252,7 @@ func (e *examination) reach(text string) (*prometheus.Source, error) {
 
 func (e *examination) metrics(ctx context.Context) Finding {
 	const check = "metrics API"
-	const remedy = "install metrics-server, and see that `kubectl top pods` answers; without it the HPA does not scale either"
+	const remedy = "install metrics-server, and check that `kubectl top pods` answers; without it the HPA does not scale either"
 	var list metricsv1beta1.PodMetricsList
 	err := e.client.List(ctx, cluster.PodMetrics, metav1.NamespaceAll, metav1.ListOptions{Limit: 1}, &list)
 	switch {
@@ -273,10 +273,10 @@ func (e *examination) policies(ctx context.Context) Finding {
 		return unasked(check, err)
 	}
 	if len(missing) > 0 && e.way == nothing {
-		return Finding{check, OK, "the resource is not there yet: it comes with the chart", ""}
+		return Finding{check, OK, "the CRD is not installed yet: the chart installs it", ""}
 	}
 	if len(missing) > 0 {
-		return Finding{check, Failure, "the API server does not know the resource", "kubectl apply --server-side -f charts/self-scaling/files/scalingpolicies.yaml"}
+		return Finding{check, Failure, "the CRD is not installed", "kubectl apply --server-side -f charts/self-scaling/files/scalingpolicies.yaml"}
 	}
 	all, unreadable, err := e.client.Policies(ctx, e.Scope.Namespaces...)
 	if err != nil {
@@ -288,7 +288,7 @@ func (e *examination) policies(ctx context.Context) Finding {
 			names = append(names, name)
 		}
 		slices.Sort(names)
-		return Finding{check, Failure, fmt.Sprintf("%d cannot be read, such as %s: %s", len(names), names[0], unreadable[names[0]]), "mend it: kubectl edit scalingpolicy"}
+		return Finding{check, Failure, fmt.Sprintf("%d cannot be read, such as %s: %s", len(names), names[0], unreadable[names[0]]), "correct it: kubectl edit scalingpolicy"}
 	}
 	count := map[schemas.Mode]int{}
 	for _, p := range all {
@@ -330,7 +330,7 @@ func (e *examination) argo(ctx context.Context) Finding {
 		e.argoController = d
 		return Finding{check, OK, fmt.Sprintf("its controller runs in namespace %s", d.Namespace), ""}
 	}
-	return Finding{check, Warning, "its resources are there, but no Deployment workflow-controller", "see that a controller of Argo watches namespace " + e.Namespace + alternative}
+	return Finding{check, Warning, "its CRDs are installed, but there is no Deployment workflow-controller", "check that a controller of Argo watches namespace " + e.Namespace + alternative}
 }
 
 func (e *examination) secret(ctx context.Context) Finding {
@@ -417,7 +417,7 @@ func (e *examination) look(ctx context.Context) Finding {
 	case 1:
 		e.Namespace = namespaces[0]
 	default:
-		return Finding{check, Unknown, "there is one in each of the namespaces " + strings.Join(namespaces, ", "), "choose one: --namespace " + namespaces[0]}
+		return Finding{check, Unknown, "there is an installation in each of the namespaces " + strings.Join(namespaces, ", "), "choose one: --namespace " + namespaces[0]}
 	}
 	if err := e.settings(ctx, sets.Items); err != nil {
 		return unasked(check, err)
@@ -486,7 +486,7 @@ func (e *examination) api(ctx context.Context) Finding {
 	target, err := portforward.Find(ctx, e.all, e.Namespace)
 	switch {
 	case schemas.CodeOf(err) == schemas.CodeNotFound:
-		return Finding{check, OK, "none is installed in namespace " + e.Namespace + ": there is nothing for kubectl selfscale to ask", "to have one: helm upgrade with --set api.enabled=true"}
+		return Finding{check, OK, "the REST API is not installed in namespace " + e.Namespace + ", so kubectl selfscale cannot be used", "to install it: helm upgrade with --set api.enabled=true"}
 	case err != nil:
 		return unasked(check, err)
 	}
@@ -504,7 +504,7 @@ func (e *examination) api(ctx context.Context) Finding {
 	}
 	if !forward {
 		return Finding{check, Warning, "service " + target.String() + " is there, but you may not forward ports to its pods, as kubectl selfscale does",
-			"ask for the right to create pods/portforward in namespace " + e.Namespace + ", or reach it by an Ingress and --server"}
+			"ask for the RBAC permission to create pods/portforward in namespace " + e.Namespace + ", or reach it by an Ingress and --server"}
 	}
 	e.reachable = target
 	for _, account := range target.Accounts() {
@@ -545,7 +545,7 @@ func (e *examination) schedules(ctx context.Context) Finding {
 			last = created
 		}
 		if e.Now.Sub(last) > late {
-			return Finding{check, Failure, fmt.Sprintf("CronWorkflow %s has not run since %s", c.GetName(), last.UTC().Format(time.RFC3339)), "see whether Argo's controller watches namespace " + e.Namespace}
+			return Finding{check, Failure, fmt.Sprintf("CronWorkflow %s has not run since %s", c.GetName(), last.UTC().Format(time.RFC3339)), "check whether Argo's controller watches namespace " + e.Namespace}
 		}
 	}
 	return Finding{check, OK, fmt.Sprintf("%d CronWorkflows run", len(list.Items)), ""}
@@ -558,7 +558,7 @@ func (e *examination) components(ctx context.Context) Finding {
 		return unasked(check, err)
 	}
 	if len(all) == 0 {
-		return Finding{check, Warning, "no workload has an autoscaler, or labels that name a service and a component", "make a HorizontalPodAutoscaler for what is to be scaled; or label the pods, as with app.kubernetes.io/part-of and app.kubernetes.io/name"}
+		return Finding{check, Warning, "no workload has an autoscaler, or labels that name a service and a component", "create a HorizontalPodAutoscaler for each workload to scale; or label the pods, as with app.kubernetes.io/part-of and app.kubernetes.io/name"}
 	}
 	var troubles []string
 	for _, c := range all {

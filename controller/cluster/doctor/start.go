@@ -31,7 +31,7 @@ func (e *examination) cannotStart(ctx context.Context, check string) (Finding, b
 		for _, v := range pod.Spec.Volumes {
 			if lack := e.lacksClass(ctx, v.PersistentVolumeClaim); lack != "" {
 				return Finding{check, Failure, fmt.Sprintf("pod %s/%s waits for the volume %s: %s", pod.Namespace, pod.Name, v.PersistentVolumeClaim.ClaimName, lack),
-					"choose one from kubectl get storageclass, uninstall with --no-hooks, delete the claim, and install with --set standalone.persistence.storageClassName=NAME"}, true
+					"choose one from kubectl get storageclass, uninstall with --no-hooks, delete the PVC, and install with --set standalone.persistence.storageClassName=NAME"}, true
 			}
 		}
 	}

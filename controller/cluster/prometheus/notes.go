@@ -29,9 +29,9 @@ const (
 	noReading   = "Minutes are unknown in which Ready pods have no reading, such as %q: Prometheus must scrape /metrics/cadvisor of every kubelet."
 	estimated   = "Some Ready pods have no reading, such as %q, and count with the mean of the others: Prometheus must scrape /metrics/cadvisor of every kubelet."
 	noOwner     = "For some time, the pods of workloads such as %q are known only by their names. Prometheus must have the metric kube_pod_owner: " + fromState + "."
-	noReadiness = "For some time, it is not known which pods of workloads such as %q are Ready, so that their starts count as work and there is no balance. Prometheus must have the metric kube_pod_status_ready: " + fromState + "."
+	noReadiness = "For some time, it is not known which pods of workloads such as %q are Ready, so that their starts count as work and their daily savings are unknown. Prometheus must have the metric kube_pod_status_ready: " + fromState + "."
 	noRequest   = "Pods or containers such as %q have no CPU request in kube_pod_container_resource_requests or kube_pod_init_container_resource_requests, so that no floor can be computed from their CPU."
-	noFloor     = "There is no balance of workloads such as %q. Prometheus must have the metric kube_horizontalpodautoscaler_spec_min_replicas: " + fromState + "."
+	noFloor     = "The daily savings of workloads such as %q are unknown. Prometheus must have the metric kube_horizontalpodautoscaler_spec_min_replicas: " + fromState + "."
 	noMetric    = "The metric that the autoscaler of %q scales on is unknown. Prometheus must have kube_horizontalpodautoscaler_info, _spec_target_metric, _status_target_metric, _status_current_replicas and _status_condition."
 )
 

@@ -21,7 +21,7 @@ are computed only from the days before it.
 It prints the bad minutes, in which the load is more than the Ready pods can serve, and the cost
 in replica-hours (one pod for one hour). It also writes two files:
 
-  report.html    charts of each workload's worst morning, to open in a browser
+  report.html    charts of each workload's worst six hours, to open in a browser
   summary.json   the same figures as JSON`,
 		Example: `  selfscale demo
   selfscale demo --out /tmp/demo`,

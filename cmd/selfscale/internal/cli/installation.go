@@ -341,7 +341,8 @@ func newDecisions(do *Commands, console Console) *cobra.Command {
 		Use:   "decisions [" + componentArgument + "]",
 		Short: "List the floors that were planned and why, newest first",
 		Long: `decisions lists the latest decisions. A decision is the record of the floor (minReplicas) that one
-run planned for a workload. MESSAGE gives the usage that the floor was computed from. -o wide adds
+run planned for a workload. PLANNED is its highest floor until the next run; selfscale services
+shows the present floor. MESSAGE gives the usage that the floor was computed from. -o wide adds
 the full reason, the run, and whether the floor was written to the autoscaler.
 
 ` + aboutNames,

@@ -74,7 +74,7 @@ func newModels(do *Commands, console Console) *cobra.Command {
 earlier one.
 
 Every training stores a record: the weights that each workload's real-time floors use, the
-network for quarter hours, the scores of all forecasters on a day that was not trained on,
+network for 15-minute forecasts, the scores of all forecasters on a day that was not trained on,
 the hash of the data, the version of the code and the seed. Where a training has found
 nothing better, the record keeps the weights from before, which may be the pretrained ones.
 The newest record is current. Records are never changed: a rollback adds a new record.
@@ -104,9 +104,9 @@ func newModelsList(do *Commands, console Console) *cobra.Command {
                  that were trained on their own usage
   gain           how much lower the forecast error of those weights is than that of the
                  pretrained ones, on hours that no training has seen; the median
-  loss           mean pinball loss of the network for quarter hours on the newest day, in
-                 units of the bank's mean absolute error; only if that network was trained
-  bank           the loss of the bank, which needs no network
+  loss           mean pinball loss of the network for 15-minute forecasts on the newest day,
+                 in units of the baseline's mean absolute error; only if it was trained
+  baseline       the loss of the statistical models, which need no neural network
   networks       number of shards in which that network is a trained one, and of all shards`,
 		Example: `  selfscale models list --store result/store
   selfscale models list --store 's3://bucket/prefix?endpoint=minio:9000' -o json`,

@@ -120,8 +120,10 @@ func newForecast(do *Commands, console Console) *cobra.Command {
 		Short: "Show the latest forecasts",
 		Long: `forecast prints or draws the latest forecast for the next day, in steps of 15 minutes. A forecast
 is a range, given as quantiles: usage is expected to stay below the 0.9 quantile nine times in ten.
-REPLICAS is the number of pods that the forecast needs, before any limit is applied. If you name no
-workload, the command lists each one with its highest usage and REPLICAS of the next day.
+REPLICAS is the number of pods that the forecast needs, before any limit is applied. It covers
+both the mean usage of a step and PEAK, its highest usage, which is forecast for the first hours.
+If you name no workload, the command lists each one with its highest usage and REPLICAS of the
+next day, and with PLANNED, the highest floor that is planned until the next run.
 
 ` + aboutNames,
 		Example: `  selfscale forecast

@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"strconv"
 	"strings"
 
 	"github.com/self-scaling/self-scaling/api/client"
 	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -65,7 +67,7 @@ func tellBalance(c cli.Console, form string, b *wire.Balance, missed bool) error
 		}
 	}
 	if known == 0 {
-		_, err := fmt.Fprintln(c.Out, "No day is known yet. The first one is there after some hours of usage.")
+		_, err := fmt.Fprintln(c.Out, "There are no results yet. The first ones appear after a few hours of usage.")
 		return err
 	}
 	if text := headline(&b.Days[len(b.Days)-1]); text != "" {
@@ -79,7 +81,7 @@ func tellBalance(c cli.Console, form string, b *wire.Balance, missed bool) error
 	var text strings.Builder
 	text.WriteString("\nBad minutes on the last day:\n")
 	for _, m := range b.Components[0].Missed {
-		fmt.Fprintf(&text, "  %s  for %d min: %d needed, %d Ready, the floor was %d\n", m.Start.UTC().Format("15:04 UTC"), m.Minutes, m.Needed, m.Ready, m.Floor)
+		fmt.Fprintf(&text, "  %s  for %d min: %d pods were needed, %d were Ready, and the floor was %d\n", m.Start.UTC().Format("15:04 UTC"), m.Minutes, m.Needed, m.Ready, m.Floor)
 	}
 	_, err := io.WriteString(c.Out, text.String())
 	return err
@@ -91,9 +93,9 @@ func headline(day *wire.BalanceDay) string {
 	if day.Until != nil {
 		when = "Today until " + day.Until.UTC().Format("15:04 UTC")
 	}
-	sum, verb, cost := day.Auto, "avoided", "It spent %s replica-hours and saved %s."
+	sum, verb, cost := day.Auto, "avoided", "It used %s more than the HPA alone at some times, and %s fewer at others."
 	if sum.Components == 0 {
-		sum, verb, cost = day.Shadow, "would have avoided", "It would have spent %s replica-hours and saved %s."
+		sum, verb, cost = day.Shadow, "would have avoided", "It would have used %s more than the HPA alone at some times, and %s fewer at others."
 	}
 	if sum.Components == 0 {
 		return ""
@@ -102,7 +104,7 @@ func headline(day *wire.BalanceDay) string {
 	if minutes < 0 {
 		verb, minutes = strings.Replace(verb, "avoided", "added", 1), -minutes
 	}
-	return fmt.Sprintf("%s, self-scaling %s %d bad minutes. "+cost, when, verb, minutes, hours(sum.SpentHours), hours(sum.SavedHours))
+	return fmt.Sprintf("%s, self-scaling %s %d bad minutes. "+cost, when, verb, minutes, replicas.Count(int32(math.RoundToEven(sum.SpentHours)), "replica-hour"), hours(sum.SavedHours))
 }
 
 func hours(h float64) string { return strconv.FormatFloat(h, 'f', 0, 64) }

@@ -13,11 +13,11 @@ import (
 func TestBalance(t *testing.T) {
 	const past = `{"day": "2026-03-08T00:00:00Z", "auto": {"components": 12, "shortMinutes": 3, "shortMinutesAlone": 40, "avoidedMinutes": 37, "replicaHours": 412.5, "replicaHoursAlone": 431.5, "spentHours": 12, "savedHours": 31}, "shadow": {"components": 0}}`
 	for _, tt := range []struct{ name, days, want string }{
-		{"a whole day", past, "On 2026-03-08, self-scaling avoided 37 bad minutes. It spent 12 replica-hours\nand saved 31.\n"},
+		{"a whole day", past, "On 2026-03-08, self-scaling avoided 37 bad minutes. It used 12 replica-hours\nmore than the HPA alone at some times, and 31 fewer at others.\n"},
 		{"a day that goes on, in mode Shadow", past + `, {"day": "2026-03-09T00:00:00Z", "until": "2026-03-09T12:00:00Z", "auto": {"components": 0}, "shadow": {"components": 1, "avoidedMinutes": 8}}`,
 			"Today until 12:00 UTC, self-scaling would have avoided 8 bad minutes."},
 		{"a bad day", `{"day": "2026-03-08T00:00:00Z", "auto": {"components": 1, "avoidedMinutes": -2}, "shadow": {"components": 0}}`, "self-scaling added 2 bad minutes"},
-		{"nothing known", `{"day": "2026-03-08T00:00:00Z", "auto": {"components": 0}, "shadow": {"components": 0}}`, "No day is known yet."},
+		{"nothing known", `{"day": "2026-03-08T00:00:00Z", "auto": {"components": 0}, "shadow": {"components": 0}}`, "There are no results yet."},
 		{"a table", past, "2026-03-08  Auto          12           40        3            432      412\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/self-scaling/self-scaling/api/client"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
@@ -31,7 +32,7 @@ func pause(ctx context.Context, api *Connection, o cli.PauseOptions, c cli.Conso
 	if s.name != "" {
 		if s.namespace == "" {
 			if s, err = api.service(ctx, "", s.name); err != nil {
-				return err
+				return api.notAService(ctx, o, err)
 			}
 		}
 		what = "service " + s.String()
@@ -41,7 +42,7 @@ func pause(ctx context.Context, api *Connection, o cli.PauseOptions, c cli.Conso
 		if status, failed := api.Status(ctx); failed == nil && status.Paused == nil {
 			return schemas.Errorf(schemas.CodeInvalidConfig, "this server has no pause, because it is an earlier release: use selfscale manage --mode Off")
 		}
-		return err
+		return api.notAService(ctx, o, err)
 	}
 	if done, err := cli.WriteAnswer(c.Out, o.Output, p); done {
 		return err
@@ -51,10 +52,34 @@ func pause(ctx context.Context, api *Connection, o cli.PauseOptions, c cli.Conso
 	case o.Paused:
 		state = "is paused: the original autoscaler settings are being restored"
 	case p.Paused:
-		state = "stays paused with the whole installation, until selfscale resume --all"
+		state = "stays paused, because the whole installation is paused: run selfscale resume --all"
 	}
 	_, err = fmt.Fprintln(c.Out, what, state)
 	return err
+}
+
+// notAService returns the error of a pause. If the user has named a workload instead of a service, it says
+// what to run instead.
+func (c *Connection) notAService(ctx context.Context, o cli.PauseOptions, err error) error {
+	if schemas.CodeOf(err) != schemas.CodeNotFound {
+		return err
+	}
+	x, lookup := c.component(ctx, schemas.ComponentID{Service: o.Namespace, Component: o.Service})
+	if lookup != nil {
+		return err
+	}
+	whole := service{x.ID.Namespace, x.ID.Service}
+	if !o.Paused {
+		return schemas.Errorf(schemas.CodeNotFound, "%s is one workload, but a pause applies to a whole service: run `selfscale resume %s`", name(x.ID), whole)
+	}
+	return schemas.Errorf(schemas.CodeNotFound, "%s is one workload, but a pause applies to a whole service: run `selfscale pause %s`, or stop only this workload with `selfscale manage %[1]s --mode Off`", name(x.ID), whole)
+}
+
+// isPaused reports whether the workloads of a service are paused. It follows a change that has succeeded, so
+// a failure is no error.
+func (c *Connection) isPaused(ctx context.Context, namespace, service string) bool {
+	first, err := take(c.Components(ctx, client.Query{Namespace: namespace, Service: service, Page: 1}), 1)
+	return err == nil && len(first.Items) > 0 && first.Items[0].Paused
 }
 
 // releaseQPS limits the requests a second of a release. An autoscaler needs two.

@@ -130,7 +130,7 @@ func welcome(ctx context.Context, c *client.Client, target *portforward.Target) 
 	_, err := c.Status(ctx)
 	if p := client.ProblemOf(err); p != nil && p.Status == http.StatusUnauthorized {
 		return schemas.Errorf(schemas.CodeInvalidConfig, "the API %s wants a token, and the kubeconfig's user has none (a client certificate says nothing to it): "+
-			"name a service account whose rights you may use with --account namespace/name, or give a --token", target)
+			"name a service account whose permissions you may use with --account namespace/name, or give a --token", target)
 	}
 	return err
 }

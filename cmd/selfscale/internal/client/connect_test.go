@@ -43,7 +43,7 @@ func TestThroughACluster(t *testing.T) {
 		{"with a token that is given", "self-scaling", "mine", cli.ServerOptions{Token: "given"}, "given", false},
 		{"with a token of a service account", "self-scaling", "", cli.ServerOptions{Account: "release/people"}, "of-the-account", false},
 		{"in its namespace", "", "mine", cli.ServerOptions{Cluster: cli.ClusterOptions{Namespace: "release"}}, "mine", false},
-		{"with a certificate, where the API names no audience and there is no account", "", "", cli.ServerOptions{}, "name a service account whose rights you may use with --account", true},
+		{"with a certificate, where the API names no audience and there is no account", "", "", cli.ServerOptions{}, "name a service account whose permissions you may use with --account", true},
 		{"with an account that is not there", "self-scaling", "", cli.ServerOptions{Account: "release/nobody"}, "make a token for service account release/nobody", true},
 		{"in another namespace", "", "mine", cli.ServerOptions{Cluster: cli.ClusterOptions{Namespace: "other"}}, "find the API", true},
 	} {

@@ -16,11 +16,12 @@ import (
 func TestAnExplanationSaysWhereATargetComesFrom(t *testing.T) {
 	at := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC)
 	const row = "  cpu, mean      50 %  0.7 cores  12:00         5  60 % of 0.25 cores\n"
+	const legend = "  QUANTILE is the probability that the usage stays below FORECAST.\n"
 	for from, want := range map[string]string{
-		"HorizontalPodAutoscaler/web": row + "  The target of 60 % for cpu comes from HorizontalPodAutoscaler/web.\n",
-		schemas.FromPolicy:            row + "  The target of 60 % for cpu comes from the policy.\n",
-		schemas.FromDefault:           row + "\n",
-		"":                            row + "\n", // a record from before it was noted
+		"HorizontalPodAutoscaler/web": row + legend + "  The target of 60 % for cpu comes from HorizontalPodAutoscaler/web.\n",
+		schemas.FromPolicy:            row + legend + "  The target of 60 % for cpu comes from the policy.\n",
+		schemas.FromDefault:           row + legend,
+		"":                            row + legend, // a record from before it was noted
 	} {
 		var b strings.Builder
 		err := tell(cli.Console{Out: &b}, &wire.Component{
@@ -30,7 +31,7 @@ func TestAnExplanationSaysWhereATargetComesFrom(t *testing.T) {
 				Demands: []wire.Demand{{Resource: schemas.CPU, Statistic: schemas.Mean, Level: .5, Usage: .7, Bucket: at, Request: .25, Utilization: .6, UtilizationFrom: from, Replicas: 5}},
 			},
 		}, cli.TableOutput)
-		if err != nil || !strings.Contains(b.String(), want) {
+		if err != nil || !strings.HasSuffix(b.String(), want) {
 			t.Errorf("from %q: %v\n%s\nwant %q in it", from, err, &b, want)
 		}
 	}
@@ -66,7 +67,7 @@ func TestExplainNamesTheNextAnnouncedFloor(t *testing.T) {
 		ID: wire.ComponentID{Service: "shop", Component: "web"}, Policy: wire.Policy{Mode: schemas.Auto},
 		NextFloor: &wire.NextFloor{Name: "Friday evening", Start: at, End: at.Add(5 * time.Hour), MinReplicas: 20},
 	}, cli.TableOutput)
-	const want = "At least 20 from 2026-03-13 18:00 UTC to 2026-03-13 23:00 UTC: Friday evening.\n"
+	const want = "The scheduled floor \"Friday evening\" is 20 replicas, from 2026-03-13 18:00 UTC\nto 2026-03-13 23:00 UTC.\n"
 	if err != nil || !strings.Contains(b.String(), want) {
 		t.Errorf("%v\n%s\nwant %q in it", err, &b, want)
 	}
@@ -80,7 +81,7 @@ func TestExplainBreaksProseButNoCommand(t *testing.T) {
 		ID: wire.ComponentID{Service: "shop", Component: "web"}, Policy: wire.Policy{Mode: schemas.Auto},
 		Decision: &wire.Decision{Reason: schemas.FloorRaised, Advice: "With a target of 80 %, it would have been 2 minutes, with as many pods. To accept it, run " + patch + " && " + merge},
 	}, cli.TableOutput)
-	const want = "  With a target of 80 %, it would have been 2\n  minutes, with as many pods. To accept it, run:\n  " + patch + "\n  " + merge + "\n"
+	const want = "\nWith a target of 80 %, it would have been 2\nminutes, with as many pods. To accept it, run:\n" + patch + "\n" + merge + "\n"
 	if err != nil || !strings.Contains(b.String(), want) {
 		t.Errorf("%v\n%s\nwant in it:\n%s", err, &b, want)
 	}
@@ -104,21 +105,21 @@ func TestDecisionsFitATerminal(t *testing.T) {
 	if err := show(cli.Console{Out: &b}, cli.TableOutput, tableOfDecisions(all, cli.TableOutput)); err != nil {
 		t.Fatal(err)
 	}
-	const want = `TIME (UTC)   COMPONENT      FLOOR  REASON            MESSAGE
-03-09 12:00  prod/shop/web     20  FloorRaised       cpu 5.001 cores at 12:00;
-                                                     maxReplicas is 20
-03-09 12:00  prod/shop/web     29  FloorRaised       not written: cpu 5.001
-                                                     cores at 12:00
-03-09 12:00  prod/shop/web      1  InsufficientData  cpu has been measured for 3
-                                                     hours, but must be for a
-                                                     day
+	const want = `TIME (UTC)   COMPONENT      PLANNED  REASON            MESSAGE
+03-09 12:00  prod/shop/web       20  FloorRaised       cpu 5.001 cores at 12:00;
+                                                       maxReplicas is 20
+03-09 12:00  prod/shop/web       29  FloorRaised       not written: cpu 5.001
+                                                       cores at 12:00
+03-09 12:00  prod/shop/web        1  InsufficientData  cpu has been measured for
+                                                       3 hours, but must be for
+                                                       a day
 `
 	if diff := cmp.Diff(want, b.String()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-func TestAFloorThatSomebodyHasRemovedIsNotInForce(t *testing.T) {
+func TestAFloorThatSomebodyHasRemovedIsNotApplied(t *testing.T) {
 	at, least := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), int32(2)
 	x := wire.Component{
 		ID: wire.ComponentID{Service: "shop", Component: "web"}, Policy: wire.Policy{Mode: schemas.Auto}, Autoscaler: "HorizontalPodAutoscaler/web", AutoscalerMin: &least, FloorLost: true,
@@ -128,11 +129,11 @@ func TestAFloorThatSomebodyHasRemovedIsNotInForce(t *testing.T) {
 	if err := tell(cli.Console{Out: &b}, &x, cli.TableOutput); err != nil {
 		t.Fatal(err)
 	}
-	if want := "The floor is 2: somebody else has set that number in"; !strings.Contains(b.String(), want) {
+	if want := "The floor is 2 replicas: something else has reset minReplicas in"; !strings.Contains(b.String(), want) {
 		t.Errorf("the explanation is\n%s\nwant %q in it", &b, want)
 	}
 	b.Reset()
-	if err := tableOfComponents([]wire.Component{x}).Print(&b); err != nil || !strings.Contains(b.String(), "FloorRaised (not in force)") {
+	if err := tableOfComponents([]wire.Component{x}).Print(&b); err != nil || !strings.Contains(b.String(), "FloorRaised (not applied)") {
 		t.Errorf("%v, the list is\n%s", err, &b)
 	}
 }
@@ -143,9 +144,9 @@ func TestTheFloorThatHoldsNowIsExplained(t *testing.T) {
 		mode schemas.Mode
 		want []string
 	}{
-		{schemas.Auto, []string{"The floor is 3: it is in force.", "3 from 12:00, 9 from 12:05, 4 from 12:20 UTC."}},
-		{schemas.Shadow, []string{"The floor is 3: the mode is Shadow, so it is not written."}},
-		{schemas.Off, []string{"The floor is 2: the mode is Off, so your own minReplicas applies."}},
+		{schemas.Auto, []string{"The floor is 3 replicas, instead of your own minReplicas of 2.", "3 from 12:00, 9 from 12:05, 4 from 12:20 UTC."}},
+		{schemas.Shadow, []string{"The floor is 3 replicas, but mode Shadow does not write it to the autoscaler,"}},
+		{schemas.Off, []string{"The floor is 2 replicas: in mode Off, your own minReplicas applies."}},
 	} {
 		x := wire.Component{
 			ID: wire.ComponentID{Service: "shop", Component: "web"}, Policy: wire.Policy{Mode: tt.mode, MinReplicas: 2}, Floor: &three,
@@ -166,9 +167,9 @@ func TestTheFloorThatHoldsNowIsExplained(t *testing.T) {
 
 func TestALiveFloorIsExplained(t *testing.T) {
 	for want, live := range map[string]wire.LiveFloor{
-		"The live floor is 7: the usage rises.":         {Replicas: 7, Message: "the usage rises"},
-		"There is no live floor now: nothing is known.": {Message: "nothing is known"},
-		"There is no live floor now: no reading asks":   {},
+		"The real-time floor is 7 replicas: the usage rises.":             {Replicas: 7, Message: "the usage rises"},
+		"There is no real-time floor now: nothing is known.":              {Message: "nothing is known"},
+		"There is no real-time floor now: your own minReplicas is enough": {},
 	} {
 		x := wire.Component{
 			Policy: wire.Policy{Mode: schemas.Auto}, LiveFloor: &live,
@@ -184,11 +185,11 @@ func TestALiveFloorIsExplained(t *testing.T) {
 func TestTheFloorItsReasonAndAWarningComeFirst(t *testing.T) {
 	has := int32(9)
 	x := wire.Component{
-		Policy: wire.Policy{Mode: schemas.Auto}, AutoscalerMin: &has, FloorWhy: "The newest usage asks for it.",
+		Policy: wire.Policy{Mode: schemas.Auto, MinReplicas: 2}, AutoscalerMin: &has, FloorWhy: "This is a real-time floor.",
 		Decision: &wire.Decision{MinReplicas: 3, Applied: true, Live: &wire.Live{}, Shortage: &wire.Shortage{Replicas: 14, Allowed: 10}},
 	}
 	var b strings.Builder
-	const want = "The floor is 9: it is in force.\nThe newest usage asks for it.\nWarning: maxReplicas 10 is too low"
+	const want = "The floor is 9 replicas, instead of your own minReplicas of 2.\nThis is a real-time floor.\nWarning: maxReplicas 10 is too low"
 	err := tell(cli.Console{Out: &b}, &x, cli.TableOutput)
 	if _, rest, _ := strings.Cut(b.String(), "\n"); err != nil || !strings.HasPrefix(rest, want) {
 		t.Errorf("%v, the explanation is\n%s\nwant below its title\n%s", err, &b, want)

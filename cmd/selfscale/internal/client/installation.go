@@ -10,11 +10,8 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"maps"
-	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/api/client"
@@ -46,9 +43,9 @@ func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
 		return err
 	}
 	defer api.Close()
-	table, none := tableOfComponents, "There are no components: `selfscale doctor` says what is looked for."
+	table, none := tableOfComponents, "No workload was found. `selfscale doctor` says what self-scaling looks for."
 	if o.Promotion {
-		o.Mode, table, none = string(schemas.Shadow), tableOfPromotions, "No component is in mode Shadow."
+		o.Mode, table, none = string(schemas.Shadow), tableOfPromotions, "No workload is in mode Shadow."
 	}
 	look := func() (cli.List[wire.Component], error) {
 		return take(api.Components(ctx, client.Query{Mode: o.Mode, Namespace: o.Namespace, Page: largestPage}), 0)
@@ -92,8 +89,14 @@ func tableOfComponents(all []wire.Component) *cli.Table {
 		if d := x.Decision; d != nil {
 			floor, reason, decided = strconv.Itoa(int(floorOf(x))), string(d.Reason), stamp(d.Time)
 			if x.FloorLost {
-				reason += " (not in force)"
+				reason += " (not applied)"
 			}
+		}
+		if x.Policy.Mode == schemas.Off { // whatever was decided before
+			reason = string(schemas.NotManaged)
+		}
+		if x.Paused {
+			reason += " (paused)"
 		}
 		t.Row(name(x.ID), string(x.Policy.Mode), target, replicas, floor, decided, reason)
 	}
@@ -181,7 +184,11 @@ func manageComponent(ctx context.Context, api *Connection, id wire.ComponentID, 
 	if done, err := cli.WriteAnswer(c.Out, o.Output, p); done {
 		return err
 	}
-	return managed(c.Out, "component "+name(p.ID), &o, p.Policy.Mode, 0)
+	mode, paused := p.Policy.Mode, api.isPaused(ctx, p.ID.Namespace, p.ID.Service)
+	if paused { // the resulting policy is in mode Off, whatever is set
+		mode = *cmp.Or(p.Settings.Mode, p.Service.Mode, new(schemas.Mode))
+	}
+	return managed(c.Out, "component "+name(p.ID), &o, mode, 0, paused)
 }
 
 func manageService(ctx context.Context, api *Connection, s service, o cli.ManageOptions, patch map[string]any, c cli.Console) error {
@@ -206,15 +213,16 @@ func manageService(ctx context.Context, api *Connection, s service, o cli.Manage
 	}
 	var mode schemas.Mode
 	differ := 0
+	paused := api.isPaused(ctx, p.Namespace, p.Service)
 	if p.Settings.Mode != nil {
 		mode = *p.Settings.Mode
-	} else {
+	} else if !paused {
 		mode = inheritedMode(ctx, api, p)
 	}
 	if o.Settings.Mode != nil {
 		differ = differing(p, mode)
 	}
-	return managed(c.Out, "service "+service{p.Namespace, p.Service}.String(), &o, mode, differ)
+	return managed(c.Out, "service "+service{p.Namespace, p.Service}.String(), &o, mode, differ, paused)
 }
 
 // patchOf returns the JSON merge patch of the settings that a user has named.
@@ -231,19 +239,24 @@ func patchOf(o *cli.ManageOptions) (map[string]any, error) {
 }
 
 // managed says what a change has done. differ is the number of components of a service that
-// have another mode of their own.
-func managed(w io.Writer, what string, o *cli.ManageOptions, mode schemas.Mode, differ int) error {
-	if o.Settings.Mode == nil {
-		_, err := fmt.Fprintf(w, "%s is changed. Its mode is %s\n", what, mode)
-		return err
+// have another mode of their own. The mode is empty if a pause hides it.
+func managed(w io.Writer, what string, o *cli.ManageOptions, mode schemas.Mode, differ int, paused bool) error {
+	text := what + " is changed"
+	switch {
+	case o.Settings.Mode != nil:
+		text = fmt.Sprintf("%s is in mode %s", what, mode)
+	case mode != "":
+		text += ". Its mode is " + string(mode)
 	}
-	text := fmt.Sprintf("%s is in mode %s", what, mode)
 	switch differ {
 	case 0:
 	case 1:
 		text += "; 1 of its components has a mode of its own"
 	default:
 		text += fmt.Sprintf("; %d of its components have a mode of their own", differ)
+	}
+	if paused {
+		text += ". It is paused, so it gets no floors until you run selfscale resume"
 	}
 	_, err := fmt.Fprintln(w, text)
 	return err
@@ -430,14 +443,14 @@ func Decisions(ctx context.Context, o cli.DecisionsOptions, c cli.Console) error
 
 func tableOfDecisions(all []wire.Decision, form string) *cli.Table {
 	if form != cli.WideOutput {
-		t := cli.NewTable(cli.Left("TIME (UTC)"), cli.Left("COMPONENT"), cli.Right("FLOOR"), cli.Left("REASON"), cli.Left("MESSAGE"))
+		t := cli.NewTable(cli.Left("TIME (UTC)"), cli.Left("COMPONENT"), cli.Right("PLANNED"), cli.Left("REASON"), cli.Left("MESSAGE"))
 		for i := range all {
 			d := &all[i]
 			t.Row(d.Time.UTC().Format("01-02 15:04"), name(d.Component), strconv.Itoa(int(d.MinReplicas)), string(d.Reason), shortly(d))
 		}
 		return t
 	}
-	t := cli.NewTable(cli.Left("TIME (UTC)"), cli.Left("COMPONENT"), cli.Right("FLOOR"),
+	t := cli.NewTable(cli.Left("TIME (UTC)"), cli.Left("COMPONENT"), cli.Right("PLANNED"),
 		cli.Left("WRITTEN"), cli.Left("REASON"), cli.Left("RUN"), cli.Left("MESSAGE"))
 	for i := range all {
 		d := &all[i]
@@ -473,211 +486,4 @@ func shortly(d *wire.Decision) string {
 // usage says how much of what is forecast, such as "cpu 1.5 cores".
 func usage(m *wire.Demand) string {
 	return cmp.Or(m.Metric, string(m.Resource)) + " " + replicas.Quantity(m.Resource, m.Usage)
-}
-
-// Explain is selfscale explain.
-func Explain(ctx context.Context, o cli.ExplainOptions, c cli.Console) error {
-	api, err := connect(ctx, o.ServerOptions)
-	if err != nil {
-		return err
-	}
-	defer api.Close()
-	x, err := api.component(ctx, o.Component)
-	if err != nil {
-		return err
-	}
-	if done, err := cli.WriteAnswer(c.Out, o.Output, x); done {
-		return err
-	}
-	if err := tell(c, x, o.Output); err != nil {
-		return err
-	}
-	return tellSettings(c, x, o.Output)
-}
-
-// tell explains a component's newest decision step by step.
-func tell(c cli.Console, x *wire.Component, form string) error {
-	var b strings.Builder
-	say := func(indent, format string, args ...any) {
-		b.WriteString(wrap(fmt.Sprintf(format, args...), indent, c.LineWidth()))
-	}
-	title := fmt.Sprintf("%s is in mode %s", name(x.ID), x.Policy.Mode)
-	if x.Target != nil && x.Target.Name != "" {
-		title += fmt.Sprintf(" and runs as %s/%s", x.Target.Kind, x.Target.Name)
-	}
-	if x.Autoscaler != "" {
-		title += " under " + x.Autoscaler
-	}
-	say("", "%s.", title)
-	d := x.Decision
-	if d == nil {
-		say("", "Nothing has been decided about it yet.")
-		if x.ScalingEvent != "" && x.AutoscalerMin != nil {
-			say("", "The floor is %d: the ScalingEvent %s asks for it.", *x.AutoscalerMin, x.ScalingEvent)
-		}
-	} else {
-		state := "it is in force"
-		if len(d.Moves) < 2 && d.Live == nil {
-			state += " until " + stamp(d.Expires) + ", unless it is renewed"
-		}
-		switch {
-		case x.Policy.Mode == schemas.Off:
-			state = "the mode is Off, so your own minReplicas applies"
-		case x.Policy.Mode == schemas.Auto && x.ScalingEvent != "":
-			state = "it is in force during an event"
-		case x.Policy.Mode != schemas.Auto:
-			state = "the mode is " + string(x.Policy.Mode) + ", so it is not written"
-		case !d.Applied:
-			state = "the newest decision was not written"
-		case x.FloorLost && x.AutoscalerMin != nil:
-			state = "somebody else has set that number in " + x.Autoscaler
-		}
-		say("", "The floor is %d: %s.", floorOf(x), state)
-		if x.FloorWhy != "" {
-			say("", "%s", x.FloorWhy)
-		}
-		if d.Shortage != nil && x.Policy.Mode != schemas.Off {
-			say("", "Warning: %s.", (*schemas.Shortage)(d.Shortage))
-		}
-		if d.Budget != nil && d.Budget.Message != "" && x.Policy.Mode != schemas.Off {
-			say("", "Warning: %s", d.Budget.Message)
-		}
-		b.WriteString("\n")
-		if len(d.Moves) > 1 && x.Policy.Mode != schemas.Off {
-			var floors []string
-			for _, m := range d.Moves {
-				floors = append(floors, fmt.Sprintf("%d from %s", m.MinReplicas, m.From.UTC().Format("15:04")))
-			}
-			say("", "The newest decision plans at least %s UTC. It expires at %s.", strings.Join(floors, ", "), stamp(d.Expires))
-		}
-		if live := x.LiveFloor; live != nil && d.Live != nil && x.Policy.Mode != schemas.Off {
-			say("", "Each minute, the controller computes a live floor of up to %d from the newest usage, and the higher floor applies. "+
-				"It adds a pod if that lowers the risk of a bad minute by at least 1 in %.0f.", d.Live.MaxReplicas, d.Live.Price)
-			if live.Replicas > 0 {
-				say("", "The live floor is %d: %s.", live.Replicas, live.Message)
-			} else {
-				say("", "There is no live floor now: %s.", cmp.Or(live.Message, "no reading asks for more than your own minReplicas"))
-			}
-		}
-	}
-	if n := x.NextFloor; n != nil && x.Policy.Mode != schemas.Off {
-		a := schemas.Announced{MinReplicas: n.MinReplicas, Times: n.Times}
-		say("", "At least %s from %s to %s: %s.", a.Amount(), stamp(n.Start), stamp(n.End), n.Name)
-	}
-	warnWithheld(c.Log, *x)
-	for _, why := range x.NotForecast {
-		say("", "%s.", why)
-	}
-	if d == nil {
-		_, err := io.WriteString(c.Out, b.String())
-		return err
-	}
-	if !strings.HasSuffix(b.String(), "\n\n") {
-		b.WriteString("\n")
-	}
-	say("", "Why: %s, decided %s", d.Reason, stamp(d.Time))
-	capacity := ""
-	if d.Policy != nil && d.Policy.Capacity != "" && d.Formula != string(schemas.FormulaClassic) && x.Requests[string(schemas.CPU)] > 0 {
-		capacity = "Of CPU, a pod is taken to serve " + d.Policy.Capacity + "."
-	}
-	for _, sentence := range []string{d.Message, capacity, d.Replay, d.Advice} {
-		if sentence != "" {
-			say("  ", "%s", sentence)
-		}
-	}
-	if d.Advice != "" && strings.HasPrefix(x.Autoscaler, "HorizontalPodAutoscaler/") {
-		say("  ", "To accept it, run:")
-		// Each command is in one piece, so that it can be copied.
-		fmt.Fprintf(&b, "\nselfscale manage %s --tuning apply\n", name(x.ID))
-		if strings.HasPrefix(d.AdviceCommand, "kubectl") {
-			fmt.Fprintf(&b, "# or set it yourself:\n%s\n", d.AdviceCommand)
-		}
-	}
-	if len(d.Demands) > 0 {
-		fmt.Fprintf(&b, "\nWhat the forecast asks for from %s to %s UTC:\n", d.From.UTC().Format("15:04"), d.To.UTC().Format("15:04"))
-		t := cli.NewTable(cli.Left("  USAGE"), cli.Right("QUANTILE"), cli.Right("FORECAST"), cli.Left("AT"), cli.Right("REPLICAS"), cli.Left("ONE POD SERVES"))
-		for _, m := range d.Demands {
-			t.Row("  "+cmp.Or(m.Metric, string(m.Resource))+", "+string(m.Statistic), fmt.Sprintf("%g %%", math.Round(1000*m.Level)/10),
-				replicas.Quantity(m.Resource, m.Usage), m.Bucket.UTC().Format("15:04"), strconv.Itoa(int(m.Replicas)), serves(&m))
-		}
-		if err := show(cli.Console{Out: &b, Width: c.Width}, form, t); err != nil {
-			return err
-		}
-		for _, text := range origins(d.Demands) {
-			say("  ", "%s", text)
-		}
-	}
-	if len(d.Clamps) > 0 {
-		b.WriteString("\nLimits, in order:\n")
-	}
-	for _, k := range d.Clamps {
-		start := fmt.Sprintf("  %-14s %d -> %d  ", k.Name, k.Before, k.After)
-		message := cli.WrapText(k.Message, c.LineWidth()-len(start))
-		b.WriteString(start + strings.ReplaceAll(message, "\n", "\n"+strings.Repeat(" ", len(start))) + "\n")
-	}
-	b.WriteString("\n")
-	if form == cli.WideOutput {
-		details := []string{"Run " + cmp.Or(d.Run, "unknown")}
-		if d.Profile != "" {
-			details = append(details, "profile "+d.Profile)
-		}
-		for _, r := range slices.Sorted(maps.Keys(d.Forecasters)) {
-			details = append(details, "forecaster of "+strings.Replace(r, string(schemas.Custom), "the metric", 1)+" "+d.Forecasters[r])
-		}
-		say("", "%s.", strings.Join(details, ", "))
-	}
-	if d.Policy != nil {
-		if floor, err := recompute(d); err != nil {
-			say("", "The same computation, made again now, does not give this floor: %s.", err)
-		} else {
-			highest := ""
-			if len(d.Moves) > 1 {
-				highest = ", the highest floor until the next decision"
-			}
-			if d.Live != nil {
-				highest += ", without live floors"
-			}
-			say("", "The same computation, made again now, gives %s%s.", replicas.Count(floor, "replica"), highest)
-		}
-	}
-	_, err := io.WriteString(c.Out, b.String())
-	return err
-}
-
-// serves returns the usage that one pod serves, as the divisor of a demand.
-func serves(m *wire.Demand) string {
-	request := replicas.Quantity(m.Resource, m.Request)
-	if m.Resource == schemas.Custom {
-		return request
-	}
-	return fmt.Sprintf("%.0f %% of %s", 100*m.Utilization, request)
-}
-
-// origins says where the shares of the requests that pods may use come from, if somebody has set
-// them.
-func origins(demands []wire.Demand) []string {
-	var all []string
-	for i := range demands {
-		m := &demands[i]
-		if replicas.Origin(m.UtilizationFrom) == "" || m.Resource == schemas.Custom {
-			continue
-		}
-		from := m.UtilizationFrom
-		if from == schemas.FromPolicy || from == schemas.FromTarget || from == schemas.FromLimit {
-			from = "the " + from
-		}
-		if text := fmt.Sprintf("The target of %.0f %% for %s comes from %s.", 100*m.Utilization, m.Resource, from); !slices.Contains(all, text) {
-			all = append(all, text)
-		}
-	}
-	return all
-}
-
-// recompute computes the floor of a decision again from its record.
-func recompute(d *wire.Decision) (int32, error) {
-	record, err := d.Record()
-	if err != nil {
-		return 0, err
-	}
-	return replicas.Recompute(&record)
 }

@@ -134,8 +134,8 @@ func TestAComponentGoesByTheNameOfItsWorkload(t *testing.T) {
 		{"shop/frontend", "shop/store/frontend is in mode Auto", ""},
 		{"store/catalog", "shop/store/frontend is in mode Auto", ""},
 		{"catalog", "shop/store/frontend is in mode Auto", ""},
-		{"store/frontend", "", "component store/frontend must be one, but may be shop/store/frontend or test/store/frontend"},
-		{"frontend", "", "component frontend must be one, but may be shop/store/frontend or test/store/frontend"},
+		{"store/frontend", "", `"store/frontend" matches 2 workloads: choose one of shop/store/frontend or test/store/frontend`},
+		{"frontend", "", `"frontend" matches 2 workloads: choose one of shop/store/frontend or test/store/frontend`},
 		{"shop/nothing", "", "there is no component shop/nothing: `selfscale services` lists them"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -158,16 +158,16 @@ func TestAComponentGoesByTheNameOfItsWorkload(t *testing.T) {
 
 func TestExplain(t *testing.T) {
 	for record, want := range map[string]string{
-		`"minReplicas": 6`: "The same computation, made again now, gives 6 replicas.\n",
-		`"minReplicas": 7`: "The same computation, made again now, does not give this floor: decision of\nshop/cart/web at 2026-01-02 03:00:00Z: minReplicas must be 6, but is recorded as\n7.\n",
+		`"minReplicas": 6`: "Computing the decision again from its stored inputs gives 6 replicas.\n",
+		`"minReplicas": 7`: "Computing the decision again from its stored inputs does not give the same\nfloor: decision of shop/cart/web at 2026-01-02 03:00 UTC: minReplicas must be 6,\nbut is recorded as 7.\n",
 	} {
 		got := explain(t, record)
 		for _, want := range []string{
 			"shop/cart/web is in mode Auto and runs as Deployment/web.\n",
-			": it is in force until 2026-01-02 03:32 UTC, unless it is renewed.\n",
-			"\nWhy: FloorRaised, decided 2026-01-02 03:00 UTC\n  more is coming\n",
+			"\nThe newest decision expires at 2026-01-02 03:32 UTC, unless a run renews it.\n",
+			"\nThe newest decision is from 2026-01-02 03:00 UTC:\n  FloorRaised: more is coming.\n",
 			"  USAGE      QUANTILE   FORECAST  AT     REPLICAS  ONE POD SERVES\n  cpu, mean      50 %  1.5 cores  03:00         9  70 % of 0.25 cores\n",
-			"\nLimits, in order:\n  MaxReplicas    9 -> 6  maxReplicas is 6\n",
+			"\nLimits that changed the number of replicas, in order:\n  MaxReplicas    9 -> 6  maxReplicas is 6\n",
 			want,
 		} {
 			if !strings.Contains(got, want) {

@@ -20,7 +20,7 @@ func inUse(e wire.ModelEntry) string {
 	case e.Learned != nil && e.Learned.Trained > 0:
 		return fmt.Sprintf("trained for %d of %d", e.Learned.Trained, e.Learned.Components)
 	case e.Networks > 0:
-		return "trained for quarter hours"
+		return "trained for 15-minute forecasts"
 	}
 	return "pretrained"
 }
@@ -36,7 +36,7 @@ func gain(share float64) string { return fmt.Sprintf("%.1f %%", 100*share) }
 
 // results has the words for the results of a training.
 var results = map[schemas.TrainingResult]string{
-	schemas.TrainingAccepted: "accepted", schemas.TrainingRejected: "not better", schemas.TooFewMinutes: "too few minutes",
+	schemas.TrainingAccepted: "accepted", schemas.TrainingRejected: "not better", schemas.TooFewMinutes: "too little data",
 }
 
 // learning prints the weights for real-time floors that each workload has under some records.

@@ -92,7 +92,7 @@ func ListModels(ctx context.Context, o cli.ModelsOptions, c cli.Console) error {
 	t := cli.NewTable(
 		cli.Left(""), cli.Right("NUMBER"), cli.Left("RUN"), cli.Left("LEARNED FROM"),
 		cli.Wide(cli.Right("COMPONENTS")), cli.Wide(cli.Right("NETWORKS")),
-		cli.Right("LOSS"), cli.Wide(cli.Right("BANK")), cli.Left("IN USE"), cli.Right("GAIN"), cli.Left("NOTE"),
+		cli.Right("LOSS"), cli.Wide(cli.Right("BASELINE")), cli.Left("IN USE"), cli.Right("GAIN"), cli.Left("NOTE"),
 	)
 	for _, e := range entries {
 		mark := ""
@@ -217,7 +217,7 @@ func sideBySide(w io.Writer, all ...detail) error {
 	row("training steps", func(d *detail) string { return strconv.Itoa(d.Steps) })
 	row("networks", func(d *detail) string { return fmt.Sprintf("trained in %d of %d shards", d.Networks, d.Shards) })
 	row("loss", func(d *detail) string { return score(d.Loss) })
-	row("bank's loss", func(d *detail) string { return score(d.BankLoss) })
+	row("baseline loss", func(d *detail) string { return score(d.BankLoss) })
 	row("code", func(d *detail) string { return d.CodeVersion })
 	row("seed", func(d *detail) string { return strconv.FormatUint(d.Seed, 10) })
 	row("data", func(d *detail) string { return sums(d, func(m *schemas.Model) string { return m.DatasetSum }) })
@@ -325,12 +325,12 @@ func tellRollBack(w io.Writer, o cli.RollbackOptions, done wire.RolledBack) erro
 		_, err := fmt.Fprintf(w, "the models of %s are current already; nothing was changed\n", done.Run)
 		return err
 	}
-	is, then := "are", "the next training goes on from them and takes over where it is accepted"
+	is, then := "are", "the next training starts from them, and replaces them if it is better"
 	if o.DryRun {
 		is = "would be"
 	}
 	if done.Hold {
-		then = "trainings do not take over until 'selfscale models rollback' is called without --hold"
+		then = "no training replaces them until you run 'selfscale models rollback' without --hold"
 	}
 	_, err := fmt.Fprintf(w, "the models of %s %s current from the next inference run on, instead of those of %s (record %d); %s\n", done.Run, is, done.Before, done.Number, then)
 	return err

@@ -29,7 +29,7 @@ func TestAnInstallationRollsBack(t *testing.T) {
 		holds string // the run whose models hold then
 	}{
 		{"what would be done", cli.RollbackOptions{Model: "train-1", DryRun: true}, "the models of train-1 would be current from the next inference run on, instead of those of train-2 (record 3)", "train-2"},
-		{"going back", cli.RollbackOptions{Model: "train-1", Hold: true, Reason: "too low"}, "the models of train-1 are current from the next inference run on, instead of those of train-2 (record 3); trainings do not take over until", "train-1"},
+		{"going back", cli.RollbackOptions{Model: "train-1", Hold: true, Reason: "too low"}, "the models of train-1 are current from the next inference run on, instead of those of train-2 (record 3); no training replaces them until", "train-1"},
 		{"the same again", cli.RollbackOptions{Model: "train-1", Hold: true}, "the models of train-1 are current already; nothing was changed\n", "train-1"},
 		{"forward, for a program", cli.RollbackOptions{Model: "2", ModelsOptions: cli.ModelsOptions{Output: cli.JSONOutput}}, `"run": "train-2"`, "train-2"},
 	} {

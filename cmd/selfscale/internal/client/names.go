@@ -55,7 +55,7 @@ func choose(name schemas.ComponentID, all []candidate, home string) (schemas.Com
 	case 1:
 		return found[0].ComponentID, nil
 	}
-	return name, schemas.Errorf(schemas.CodeInvalidConfig, "component %s must be one, but may be %s", typed(name), several(found))
+	return name, schemas.Errorf(schemas.CodeInvalidConfig, "%q matches %d workloads: choose one of %s", typed(name), len(found), several(found))
 }
 
 // several lists candidates, the first ones if there are many.
@@ -124,5 +124,5 @@ func (c *Connection) service(ctx context.Context, namespace, name string) (servi
 	case slices.Contains(found, asked):
 		return asked, nil
 	}
-	return asked, schemas.Errorf(schemas.CodeInvalidConfig, "service %s must be one, but may be %s: choose one with --namespace", name, several(found))
+	return asked, schemas.Errorf(schemas.CodeInvalidConfig, "%q matches %d services: choose one of %s with --namespace", name, len(found), several(found))
 }

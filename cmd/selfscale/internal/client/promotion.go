@@ -21,7 +21,7 @@ func tableOfPromotions(all []wire.Component) *cli.Table {
 func readiness(p *wire.Promotion) (ready, why string) {
 	switch {
 	case p == nil:
-		return "unknown", "The controller has not judged it."
+		return "unknown", "The controller has not evaluated its results yet."
 	case p.Ready:
 		return "yes", p.Message
 	}

@@ -185,6 +185,10 @@ func Forecast(ctx context.Context, o cli.ForecastOptions, c cli.Console) error {
 		for _, l := range o.Levels {
 			columns = append(columns, column{key: level(l), heading: strings.ToUpper(level(l)), people: people(o.Resource)})
 		}
+		withPeaks := forPeople(o.Output) && f.PeakSteps() > 0
+		if withPeaks {
+			columns = append(columns, peakColumn(o.Resource))
+		}
 		columns = append(columns, column{key: "replicas", heading: "REPLICAS"})
 		d := decisionOn(f, set.Decisions)
 		known := false
@@ -194,11 +198,14 @@ func Forecast(ctx context.Context, o cli.ForecastOptions, c cli.Console) error {
 			for _, l := range o.Levels {
 				row = append(row, plain(f.At(i, l)))
 			}
+			if withPeaks {
+				row = append(row, peakAt(f, i, d))
+			}
 			n := asksFor(f, i, d)
 			known = known || n >= 0
 			rows = append(rows, append(row, count(n)))
 		}
-		if err := print(c, o.Output, columns, rows); err != nil || known || o.Output != cli.TableOutput && o.Output != cli.WideOutput {
+		if err := print(c, o.Output, columns, rows); err != nil || known || !forPeople(o.Output) {
 			return err
 		}
 		sayWhyNone(c.Log, f, set.Decisions)
@@ -278,7 +285,11 @@ func listForecasts(c cli.Console, o cli.ForecastOptions, set forecasts.Set) erro
 		}
 		columns = append(columns, c)
 	}
-	columns = append(columns, column{key: "highestReplicas", heading: "REPLICAS"}, column{key: "floor", heading: "FLOOR"}, column{key: "reason", heading: "REASON", left: true})
+	columns = append(columns, column{key: "highestReplicas", heading: "REPLICAS"})
+	if o.Output == cli.WideOutput {
+		columns = append(columns, peakColumn(o.Resource))
+	}
+	columns = append(columns, column{key: "floor", heading: "PLANNED"}, column{key: "reason", heading: "REASON", left: true})
 	n := len(o.Levels)
 	var rows [][]string
 	for i := range set.Decisions {
@@ -289,10 +300,12 @@ func listForecasts(c cli.Console, o cli.ForecastOptions, set forecasts.Set) erro
 		if f != nil {
 			row[1] = instant(f.Origin)
 		}
-		most := int32(-1)
+		most, peak := int32(-1), ""
 		if f != nil {
 			for step := range f.Steps() {
-				most = max(most, asksFor(f, step, d))
+				if n := asksFor(f, step, d); n > most {
+					most, peak = n, peakAt(f, step, d)
+				}
 			}
 		}
 		for _, l := range o.Levels {
@@ -303,9 +316,35 @@ func listForecasts(c cli.Console, o cli.ForecastOptions, set forecasts.Set) erro
 			}
 			row = append(row, top)
 		}
-		rows = append(rows, append(row, count(most), strconv.Itoa(int(d.MinReplicas)), string(d.Reason)))
+		row = append(row, count(most))
+		if o.Output == cli.WideOutput {
+			row = append(row, peak)
+		}
+		rows = append(rows, append(row, strconv.Itoa(int(d.MinReplicas)), string(d.Reason)))
 	}
-	return print(c, o.Output, columns, rows)
+	if err := print(c, o.Output, columns, rows); err != nil || !forPeople(o.Output) {
+		return err
+	}
+	_, err := io.WriteString(c.Out, "\n"+wrap(aboutForecasts, "", c.LineWidth()))
+	return err
+}
+
+// aboutForecasts explains the columns of the list of forecasts.
+const aboutForecasts = "Each quantile, such as P90, is that of the highest mean usage in the next day. " +
+	"REPLICAS is the most that the forecast needs in that day. It also covers short peaks, which -o wide shows. " +
+	"PLANNED is the highest floor that is planned until the next run. selfscale services shows the present floor."
+
+// forPeople reports whether an output format is a table.
+func forPeople(form string) bool { return form == cli.TableOutput || form == cli.WideOutput }
+
+func peakColumn(r schemas.Resource) column { return column{heading: "PEAK", people: people(r)} }
+
+// peakAt returns the highest reading that a decision expects within one step of a forecast, or "" if it expects none.
+func peakAt(f *schemas.Forecast, step int, d *schemas.Decision) string {
+	if d == nil || d.Policy.Quantile == 0 || step >= f.PeakSteps() {
+		return ""
+	}
+	return plain(f.PeakAt(step, d.Policy.Quantile))
 }
 
 // plotForecast draws a forecast after the usage from which it was made.

@@ -179,7 +179,7 @@ func (s *server) forecasts(ctx context.Context, id *schemas.ComponentID, r schem
 	decided := map[time.Time]map[wire.ComponentID]*wire.Decision{} // by second; most components have the same one
 	err := s.each(ctx, id, "forecasts", func(c *wire.Component) error {
 		name := schemas.ComponentID(c.ID)
-		d := schemas.Decision{Component: name, Reason: "NotDecided", Message: "nothing has been decided about it yet", MinReplicas: c.Policy.MinReplicas}
+		d := schemas.Decision{Component: name, Reason: "NotDecided", Message: "no run has computed a floor for it yet", MinReplicas: c.Policy.MinReplicas}
 		if whole := c.Decision; whole != nil {
 			var err error
 			if second := whole.Time.Truncate(time.Second); id == nil && whole.Reason.UsesForecast() {

@@ -39,11 +39,11 @@ func (c *Connection) selected(ctx context.Context, namespace, text string) ([]wi
 	}
 	switch {
 	case len(all.Items) == 0:
-		return nil, schemas.Errorf(schemas.CodeNotFound, "there are no components to change: selfscale services lists those of all namespaces")
+		return nil, schemas.Errorf(schemas.CodeNotFound, "there are no workloads to change: selfscale services lists those of all namespaces")
 	case len(matches) == 0 && !labelled:
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "this server knows no labels, because it is an earlier release or has no cluster: name a service instead")
 	case len(matches) == 0:
-		return nil, schemas.Errorf(schemas.CodeNotFound, "none of %d components matches %q: selfscale services -o yaml shows their labels", len(all.Items), text)
+		return nil, schemas.Errorf(schemas.CodeNotFound, "none of %d workloads matches %q: selfscale services -o yaml shows their labels", len(all.Items), text)
 	}
 	for i, id := range matches {
 		if !partly[serviceID(id)] {

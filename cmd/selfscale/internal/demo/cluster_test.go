@@ -151,6 +151,17 @@ func TestStateThatCannotBe(t *testing.T) {
 	}
 }
 
+func TestAStoredProtectionThatIsInvalidCountsAsTheDefault(t *testing.T) {
+	const state = `{"now": "2021-10-17T00:00:00Z", "trainValues": {"History": 1, "Future": 1}, "policies": [{"spec": {"service": "crane", "protection": "banana"}}]}`
+	file := filepath.Join(t.TempDir(), "demo.json")
+	if err := os.WriteFile(file, []byte(state), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := open(t, file).Policy(first).Protection; got != "balanced" {
+		t.Errorf("the protection is %q, want balanced", got)
+	}
+}
+
 func TestAChangeThatCannotBeKeptIsNone(t *testing.T) {
 	dir := t.TempDir()
 	c := open(t, filepath.Join(dir, "folder", "demo.json"))

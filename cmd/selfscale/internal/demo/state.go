@@ -55,6 +55,10 @@ func (c *Cluster) restore() error {
 	}
 	for i := range s.Policies {
 		p := &s.Policies[i]
+		dropInvalidProtection(&p.Spec.Settings)
+		for j := range p.Spec.Components {
+			dropInvalidProtection(&p.Spec.Components[j].Settings)
+		}
 		if err := c.check(p); err != nil {
 			return schemas.Errorf(schemas.CodeInvalidData, "state %s: policy of %s: %w", c.file, p.Spec.Service, err)
 		}
@@ -68,6 +72,11 @@ func (c *Cluster) restore() error {
 	}
 	c.clock.SetTime(s.Now)
 	return nil
+}
+
+// dropInvalidProtection removes a protection that earlier releases stored without a check, and treated as the default.
+func dropInvalidProtection(s *schemas.Settings) {
+	(&schemas.Settings{Protection: s.Protection}).Check(func(string, string) { s.Protection = nil })
 }
 
 // keepTime writes the time and the current settings.

@@ -209,7 +209,7 @@ func TestANetworkThatLosesForAWeekIsLeftOutUntilItWins(t *testing.T) {
 				t.Errorf("night %d, %s: the network counts for %v after losing %d days in a row; left out should be %v", night, m.Statistic, w, m.Lost, out)
 			}
 		}
-		const says = "Network is left out until it wins a day again, because it was the worse one on the last "
+		const says = "the neural network is not used, because its forecasts were worse than the others on the last "
 		if strings.Contains(d.Message, says) != out {
 			t.Errorf("night %d: the decision says %q; that the network is left out should be said: %v", night, d.Message, out)
 		}

@@ -62,7 +62,7 @@ func TestTheLargestRisesStandFirst(t *testing.T) {
 	for i, want := range map[int]string{
 		2: "shop/large 9 - - - - - - - FloorRaised", 3: "shop/small 2 - - - - - - - FloorRaised", 4: "shop/quiet-00 1 - - - - - - - FloorKept", 41: "shop/quiet-37 1 - - - - - - - FloorKept",
 		42: "... and 3 more components, all of them in decisions.jsonl",
-		44: "43 components, 1 row, 2026-03-02T00:00:00Z to 2026-03-09T00:00:00Z in buckets of 15m0s; decided for 2026-03-09T00:00:00Z",
+		44: "43 components, 1 row, 2026-03-02T00:00:00Z to 2026-03-09T00:00:00Z in intervals of 15m0s; floors are computed as of 2026-03-09T00:00:00Z",
 		45: "FloorKept 40", 46: "FloorRaised 2", 47: "InsufficientData 1",
 	} {
 		if got := strings.Join(strings.Fields(lines[i]), " "); got != want {

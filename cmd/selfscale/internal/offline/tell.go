@@ -88,7 +88,7 @@ func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Resu
 	if n := len(order) - maxRows; n > 0 {
 		fmt.Fprintf(&text, "... and %d more components, all of them in %s\n", n, DecisionsFile)
 	}
-	fmt.Fprintf(&text, "\n%s, %s, %s to %s in buckets of %s; decided for %s\n", counted(len(order), "component"), counted(int(file.Rows), "row"),
+	fmt.Fprintf(&text, "\n%s, %s, %s to %s in intervals of %s; floors are computed as of %s\n", counted(len(order), "component"), counted(int(file.Rows), "row"),
 		file.From.Format(time.RFC3339), file.To.Format(time.RFC3339), file.Step, now.Format(time.RFC3339))
 	floors := 0
 	for _, reason := range slices.Sorted(maps.Keys(count)) {
@@ -98,7 +98,7 @@ func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Resu
 		}
 	}
 	if n := count[schemas.NoRequests]; n > 0 {
-		fmt.Fprintf(&text, "%s without requests: --cpu-request 250m says what their pods request. Memory gets a floor only with a target, such as --memory-percent 70, and a request\n", counted(n, "component"))
+		fmt.Fprintf(&text, "%s without requests: state the CPU request of a pod, as in --cpu-request 250m. Memory gets a floor only with a target, such as --memory-percent 70, and a request\n", counted(n, "component"))
 	}
 	for _, note := range notes {
 		fmt.Fprintln(&text, note)

@@ -23,25 +23,25 @@ func (w *Workload) misses() bool { return w.Match != nil && *w.Match < fits }
 func (w *Workload) verdict() string {
 	text := w.Advice.Text
 	if w.Size != nil {
-		text = strings.NewReplacer("leave it for now", "no floors", "leave it", "no floors").Replace(text) + "; resize it, see below"
+		text += "; resize the pods (see below)"
 	}
 	switch {
 	case w.misses():
-		return fmt.Sprintf("%s (doubtful: the simulation matches %d %% of the minutes)", text, *w.Match)
+		return fmt.Sprintf("%s (doubtful: the simulated number of pods matches the real one in only %d %% of the minutes)", text, *w.Match)
 	case w.AtLeast && w.Advice.SelfScaling:
-		return text + " (it costs at least that)"
+		return text + " (the cost may be higher, see below)"
 	}
 	return text
 }
 
-// bargains returns a line for the restless workloads and one for the calm ones, which gain different
+// bargains returns a line for the bursty workloads and one for the steady ones, which gain different
 // things. It is empty unless there are both.
 func (r *Report) bargains() string {
 	out := ""
-	for _, kind := range []string{"restless", "calm"} {
+	for _, kind := range []string{"bursty", "steady"} {
 		part, n := Report{Priced: r.Priced}, 0
 		for i := range r.Workloads {
-			if w := &r.Workloads[i]; !w.Advice.Skipped && (7*w.Today.BadMinutes <= calm*w.Days) == (kind == "calm") {
+			if w := &r.Workloads[i]; !w.Advice.Skipped && (7*w.Today.BadMinutes <= calm*w.Days) == (kind == "steady") {
 				part.Total.add(&w.Outcomes)
 				n++
 			}
@@ -49,7 +49,8 @@ func (r *Report) bargains() string {
 		if n == 0 {
 			return ""
 		}
-		out += fmt.Sprintf("  %s: %s.\n", counted(n, kind+" workload", kind+" workloads"), part.compared(&part.Total.Recommended))
+		rule := map[string]string{"bursty": "over", "steady": "up to"}[kind]
+		out += fmt.Sprintf("    %s (%s %d bad minutes a week): %s.\n", counted(n, kind+" workload", kind+" workloads"), rule, calm, part.compared(&part.Total.Recommended))
 	}
 	return out
 }
@@ -58,11 +59,11 @@ func (r *Report) bargains() string {
 func (r *Report) withheld() (notes []string) {
 	for i := range r.Workloads {
 		for _, text := range r.Workloads[i].Withheld {
-			notes = append(notes, fmt.Sprintf("Withheld for %s: %s.", r.Workloads[i].of.label(), text))
+			notes = append(notes, fmt.Sprintf("Not recommended yet for %s: %s.", r.Workloads[i].of.label(), text))
 		}
 	}
 	if len(notes) > maxRows {
-		notes = append(notes[:maxRows], fmt.Sprintf("%d more savings are withheld; -o json has all of them.", len(notes)-maxRows))
+		notes = append(notes[:maxRows], fmt.Sprintf("%d more savings are not recommended yet; -o json has all of them.", len(notes)-maxRows))
 	}
 	return notes
 }
@@ -78,7 +79,7 @@ func (r *Report) unpatched() []string {
 	if names == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("--write has no patch for a change to %s. A patch needs the object that it changes, and no operator may own that. "+
+	return []string{fmt.Sprintf("--write has no patch for a change to %s. A patch needs the object that it changes, and that object must not be managed by a Kubernetes operator. "+
 		"Pass the autoscaler and its workload with --hpa, such as the output of %q.", someOf(names), manifests.Export)}
 }
 
@@ -90,7 +91,11 @@ func (r *Report) caveats() []string {
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		if w.Capacity != "" {
-			taken[w.Capacity] = append(taken[w.Capacity], w.of.label())
+			capacity := w.Capacity
+			if w.Load == nil {
+				capacity = "a CPU usage of " + capacity
+			}
+			taken[capacity] = append(taken[capacity], w.of.label())
 		}
 		if w.AtLeast {
 			limited = append(limited, w.of.label())
@@ -110,10 +115,10 @@ func (r *Report) caveats() []string {
 		if len(taken) > 1 {
 			pod += " of " + someOf(taken[capacity])
 		}
-		notes = append(notes, fmt.Sprintf("%s is taken to serve %s.", pod, capacity))
+		notes = append(notes, fmt.Sprintf("%s is assumed to serve %s.", pod, capacity))
 	}
 	if len(notes) > 0 && r.Workloads[0].of.capacity == nil && slices.ContainsFunc(r.Workloads, func(w Workload) bool { return w.CapacityPercent > 0 }) {
-		notes[len(notes)-1] += " --peak-percent states a capacity."
+		notes[len(notes)-1] += " To state another capacity, use selfscale report --peak-percent."
 	}
 	if len(limited) > 0 {
 		notes = append(notes, fmt.Sprintf("A CPU limit or a saturated thread hides how high the peaks of %s are. Floors that cover them cost at least what is shown, and at most their budget.", someOf(limited)))

@@ -180,7 +180,7 @@ func (in *input) explain(days int) {
 	}
 	for _, w := range in.Workloads {
 		if slices.Contains(w.Replicas, 0) && w.MinReplicas > 0 && w.Left == "" {
-			in.Notes = append(in.Notes, fmt.Sprintf("%s is scaled to 0 at times. All columns count its minReplicas then, so that it has cost less than they show.", w.label()))
+			in.Notes = append(in.Notes, fmt.Sprintf("%s is scaled to 0 at times. The simulation counts its minReplicas for those times, so its real cost was lower than all columns show.", w.label()))
 		}
 		if w.Container != "" && w.Left == "" {
 			in.Notes = append(in.Notes, fmt.Sprintf("%s scales on its container %s. Usage, requests and prices are those of that container.", w.label(), cluster.Printable(w.Container)))
@@ -267,10 +267,10 @@ func (in *input) workloadsOf(ctx context.Context, o *cli.UsageOptions, scope *cl
 	}
 	out.readObjects(ctx, client, scope.Namespaces)
 	if without != nil {
-		in.Notes = append(in.Notes, "Without an HPA, and so not replayed: "+strings.Join(without, ", ")+".")
+		in.Notes = append(in.Notes, "These workloads have no HPA, so they are not simulated: "+strings.Join(without, ", ")+".")
 	}
 	if idle := out.idle(scope); idle != nil && selected == nil {
-		in.Notes = append(in.Notes, "HPAs without usage, because their workload is not found: "+strings.Join(idle, ", ")+".")
+		in.Notes = append(in.Notes, "These HPAs have no usage, because their workloads were not found: "+strings.Join(idle, ", ")+".")
 	}
 	return out, nil
 }

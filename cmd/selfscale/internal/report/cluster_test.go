@@ -143,7 +143,7 @@ func TestAClusterIsReportedOnWithoutWritingToIt(t *testing.T) {
 	var queries atomic.Int32
 	options := cli.ReportOptions{UsageOptions: cli.UsageOptions{Prometheus: cli.PrometheusOptions{Server: server(t, &queries)}, Kubeconfig: kubeconfig(t, api)}, Output: cli.TableOutput}
 	whole := run(t, options)
-	for _, want := range []string{"7 days of 2 workloads", "shop/web   3-40 at 80 % ", "switch on", "shop/gate", "not replayed: it also scales on http_requests"} {
+	for _, want := range []string{"7 days of 2 workloads", "shop/web   3-40 at 80 % ", "switch to Auto", "shop/gate", "not simulated: it also scales on", "http_requests, whose past is not known"} {
 		if !strings.Contains(whole, want) {
 			t.Errorf("the report lacks %q:\n%s", want, whole)
 		}
@@ -170,7 +170,7 @@ func TestTheBehaviorOfTheAutoscalerCounts(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	var queries atomic.Int32
 	out := run(t, cli.ReportOptions{UsageOptions: cli.UsageOptions{Prometheus: cli.PrometheusOptions{Server: server(t, &queries)}, Kubeconfig: kubeconfig(t, api)}, Output: cli.TableOutput})
-	if !strings.Contains(out, "leave it: no bad minutes") {
+	if !strings.Contains(out, "keep the HPA as it is: it has no bad minutes") {
 		t.Errorf("the report is\n%s", out)
 	}
 }
@@ -182,7 +182,7 @@ func TestWithoutRightsInTheClusterPrometheusDescribesTheAutoscalers(t *testing.T
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	var queries atomic.Int32
 	out := run(t, cli.ReportOptions{UsageOptions: cli.UsageOptions{Prometheus: cli.PrometheusOptions{Server: server(t, &queries)}, Kubeconfig: kubeconfig(t, api)}, Output: cli.TableOutput})
-	for _, want := range []string{"shop/web   3-40 at 80 % ", "it also scales on http_requests", "The autoscalers are those that kube-state-metrics describes", "would get no floors"} {
+	for _, want := range []string{"shop/web   3-40 at 80 % ", "it also scales on", "http_requests, whose past is not known", "The autoscalers are those that kube-state-metrics describes", "would get no floors"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the report lacks %q:\n%s", want, out)
 		}
@@ -296,10 +296,10 @@ func TestAReportNeverShowsTheDaysOfAnotherCluster(t *testing.T) {
 		want           string
 	}{
 		{"", "", 1, "has the pods of 2 clusters, such as eu-1 and us-1: name yours with --prometheus-label cluster=eu-1"},
-		{"eu-1", "", all, "switch on"},
-		{"us-1", "", all, "switch on"},
-		{"eu-1", "", 0, "switch on"},
-		{"eu-1", tenant, all, "switch on"},
+		{"eu-1", "", all, "switch to Auto"},
+		{"us-1", "", all, "switch to Auto"},
+		{"eu-1", "", 0, "switch to Auto"},
+		{"eu-1", tenant, all, "switch to Auto"},
 		{"nosuch", "", all, "must have the metric"},
 		{"nosuch", "", all, "must have the metric"}, // it may have data by now
 		{"half", "", all, "Warning: the usage may lack data, so that the next report reads it again. The server says: store 2 is away"},

@@ -52,9 +52,9 @@ func Demo(ctx context.Context, o cli.DemoOptions, c cli.Console) error {
 		return err
 	}
 	_, err = fmt.Fprintf(c.Out, `
-Open %s/%s to see the worst morning of each workload.
+Open %s/%s to see charts of the worst six hours of each workload.
 
-The same for your own services, without installing or changing anything:
+To get this report for your own workloads, without installing or changing anything, run:
   selfscale report
 `, out.Path(), pageFile)
 	return err
@@ -66,7 +66,7 @@ func recorded() (*input, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := &input{Source: "16 recorded Kubernetes workloads", From: demo.ReplayStart.Add(-week), To: demo.ReplayEnd}
+	in := &input{Source: "usage recorded in Kubernetes", From: demo.ReplayStart.Add(-week), To: demo.ReplayEnd}
 	for i := range workloads {
 		x := &workloads[i]
 		w := &workload{

@@ -47,7 +47,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c 
 		if in.Workloads = append(in.Workloads, w); x.Known >= day/2 {
 			all[w.ID] = w
 		} else {
-			w.Left = "the file has less than a day of it"
+			w.Left = "the file has less than a day of its usage"
 		}
 	}
 	in.match(hpas, components, file.To)
@@ -82,7 +82,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c 
 		if w.Requests[schemas.CPU] > 0 || w.Triggers != nil && w.Targets[schemas.CPU] == 0 {
 			requested = true
 		} else {
-			w.Left = "the file has no CPU request of its pods, which --cpu-request names"
+			w.Left = "the file has no CPU request of its pods; set one with --cpu-request"
 		}
 	}
 	if !requested {
@@ -92,7 +92,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c 
 		in.Notes = append(in.Notes, "The file has no autoscalers. "+assumed)
 	}
 	if file.Step > time.Minute {
-		in.Notes = append(in.Notes, fmt.Sprintf("The usage is known every %d minutes. Shorter peaks are not in it, so that there were more bad minutes than all columns show.", file.Step/time.Minute))
+		in.Notes = append(in.Notes, fmt.Sprintf("The usage is known every %d minutes. It hides shorter peaks, so there were more bad minutes than all columns show.", file.Step/time.Minute))
 	}
 	return in, in.state(o.Load)
 }
@@ -115,7 +115,7 @@ func (in *input) match(hpas *manifests.File, summaries []history.Summary, end ti
 }
 
 // assumed is the note on autoscalers that are not known.
-const assumed = "Each component is replayed with the one that the table shows; --min, --max and --cpu-percent set another one."
+const assumed = "Each workload is simulated with the HPA that the table shows. To describe yours, use --min, --max and --cpu-percent."
 
 // assume gives the workload an autoscaler for its load, or else for CPU. What is not set follows from the usage: the
 // fewest replicas that there were, and as many as the busiest minute needs.

@@ -43,7 +43,7 @@ func (in *input) measure(ctx context.Context, source *prometheus.Source, now tim
 		all, err = nil, errors.New("the answers of the server may lack a peak")
 	}
 	if in.unmeasured = err; err != nil {
-		in.Notes = append(in.Notes, fmt.Sprintf("There is no advice on the size of pods: %v.", err))
+		in.Notes = append(in.Notes, fmt.Sprintf("There is no recommendation on the size of pods: %v.", err))
 	}
 	for _, w := range in.Workloads {
 		for _, name := range slices.Sorted(maps.Keys(all[w.ID])) {

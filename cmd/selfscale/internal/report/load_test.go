@@ -70,7 +70,7 @@ func TestAModelServerInAFileIsPricedByItsGPUs(t *testing.T) {
 kind: ScaledObject
 metadata: {name: web}
 spec: {scaleTargetRef: {name: web}, maxReplicaCount: 12, triggers: [{type: prometheus, metadata: {query: "sum(vllm:num_requests_waiting)", threshold: "5"}}]}`)
-	if w := firstRow(t, o); !strings.HasPrefix(w.Advice.Text, "not replayed: set --load-per-pod") {
+	if w := firstRow(t, o); !strings.HasPrefix(w.Advice.Text, "not simulated: set --load-per-pod") {
 		t.Errorf("without a capacity: %s", w.Advice.Text)
 	}
 	o.Load.LoadPerPod = ptr.To("1")

@@ -40,11 +40,11 @@ func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
 		}
 		for _, a := range s.Announced {
 			if next, ok := a.Next(from); !ok || !next.Start.Before(in.To) {
-				note("%q is announced for none of the replayed days", a.Name)
+				note("%q is scheduled for none of the simulated days", a.Name)
 			}
 		}
 		if s.Mode != nil && *s.Mode == schemas.Shadow {
-			note("mode Shadow is replayed as Auto")
+			note("mode Shadow is simulated as Auto")
 		}
 		if s.PeakUtilization != nil {
 			note("its bad minutes are those above its own peakUtilization")
@@ -55,7 +55,7 @@ func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
 		left = append(left, "tuning where there is a quantile")
 	}
 	if left != nil {
-		note("the replay leaves out %s", strings.Join(left, ", "))
+		note("the simulation leaves out %s", strings.Join(left, ", "))
 	}
 	if slices.ContainsFunc(in.Workloads, func(w *workload) bool { id, _ := w.component(); return id.Service != p.Spec.Service }) {
 		note("it is tried on all workloads, not only on those of service %q", p.Spec.Service)

@@ -47,7 +47,7 @@ func TestAPolicyIsReplayedOrItsRestIsNamed(t *testing.T) {
 			t.Errorf("way %d has %.1f replica-hours, want about %v", i, hours, want)
 		}
 	}
-	want := []string{`p.yaml: component "db" is left out, because no workload has that name.`, "p.yaml: the replay leaves out hold."}
+	want := []string{`p.yaml: component "db" is left out, because no workload has that name.`, "p.yaml: the simulation leaves out hold."}
 	if diff := cmp.Diff(want, got.Notes[len(got.Notes)-2:]); diff != "" {
 		t.Errorf("notes (-want +got):\n%s", diff)
 	}

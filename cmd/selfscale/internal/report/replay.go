@@ -70,7 +70,7 @@ func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Consol
 		f.Notes = append(f.Notes, caveats(&o.Policies[i], in, from)...)
 	}
 	results := make([][]replay.Totals, len(in.Workloads))
-	stage := c.Progress.Stage("replaying", len(in.Workloads))
+	stage := c.Progress.Stage("simulating", len(in.Workloads))
 	defer stage.Done()
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
@@ -102,7 +102,7 @@ func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Consol
 	}
 	stage.Done()
 	if len(f.Workloads) == 0 {
-		return schemas.Errorf(schemas.CodeInvalidData, "no workload can be replayed: %s", strings.Join(f.Notes, " "))
+		return schemas.Errorf(schemas.CodeInvalidData, "no workload can be simulated: %s", strings.Join(f.Notes, " "))
 	}
 	for k := range ways {
 		var sum replay.Totals
@@ -233,7 +233,7 @@ func (f *Frontier) write(w io.Writer, form string) error {
 		}
 		mark := ""
 		if f.best(i) {
-			mark = "none is better in both"
+			mark = "no other way has fewer of both"
 		}
 		t.Row(x.Name, cells[2], cells[3], mark)
 	}

@@ -65,7 +65,7 @@ func Run(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 		return err
 	}
 	if o.Out != "" {
-		said += fmt.Sprintf("%s draws the worst morning of each workload.\n", o.Out)
+		said += fmt.Sprintf("%s has charts of the worst six hours of each workload.\n", o.Out)
 	}
 	_, err = io.WriteString(c.Out, said)
 	return err
@@ -221,7 +221,7 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 		return nil, err
 	}
 	r := &Report{Source: in.Source, From: from, To: in.To, Priced: o.Prices != cli.Prices{}, Workloads: make([]Workload, len(in.Workloads)), Notes: in.Notes}
-	stage := c.Progress.Stage("replaying", len(in.Workloads))
+	stage := c.Progress.Stage("simulating", len(in.Workloads))
 	defer stage.Fail()
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
@@ -276,7 +276,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	w.check()
 	out := Workload{
 		Namespace: w.Namespace, Name: w.Name, Autoscaler: w.Autoscaler, MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas,
-		Targets: map[string]int{}, of: w, Advice: Advice{Text: "not replayed: " + w.Left, Skipped: true},
+		Targets: map[string]int{}, of: w, Advice: Advice{Text: "not simulated: " + w.Left, Skipped: true},
 	}
 	for r, u := range w.Targets {
 		out.Targets[string(r)] = int(100*u + .5)
@@ -293,7 +293,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	}
 	s, err := savings.Of(described, from, in.To, tuning.PriceOf(o.Protection))
 	if err != nil {
-		return out, schemas.Errorf(schemas.CodeOf(err), "replay %s: %w", w.label(), err)
+		return out, schemas.Errorf(schemas.CodeOf(err), "simulate %s: %w", w.label(), err)
 	}
 	if o.History+o.Store != "" || w.sharesGPU || w.main == "" {
 		w.gpus = o.GPUs
@@ -303,7 +303,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 		err = s.Resize(size, from, in.To, tuning.PriceOf(o.Protection))
 	}
 	if err != nil {
-		return out, fmt.Errorf("replay other sizes of %s: %w", w.label(), err)
+		return out, fmt.Errorf("simulate other sizes of %s: %w", w.label(), err)
 	}
 	if described.Load() == schemas.Custom {
 		out.carry(described)

@@ -49,7 +49,7 @@ func TestServersThatPeopleHave(t *testing.T) {
 	whole, half := history(t, everything), history(t, func(metric string) bool { return !strings.HasPrefix(metric, "container_") })
 	plain := prometheustest.Start(t, whole)
 	want, err := ask(t, plain, "")
-	if err != nil || !strings.Contains(want, "shop,web,HorizontalPodAutoscaler/web-scaler,3,40,80,,7,28,") || !strings.Contains(want, "switch on") {
+	if err != nil || !strings.Contains(want, "shop,web,HorizontalPodAutoscaler/web-scaler,3,40,80,,7,28,") || !strings.Contains(want, "switch to Auto") {
 		t.Fatalf("%v, the report is\n%s", err, want)
 	}
 	target, err := url.Parse(plain)

@@ -59,7 +59,7 @@ func (x *Workload) size(d *savings.Workload, from, to time.Time, prices cli.Pric
 		held, err = savings.Unproven(d, w.pod, r, from, to)
 		if held != nil && held.Requests[r] < w.pod.Requests[r] {
 			size := w.describeSize(held, to.Sub(from), prices)
-			x.Withheld = append(x.Withheld, fmt.Sprintf("to %s would %s, but %s", size.Text, size.Saved.spell(false), w.rule(r)))
+			x.Withheld = append(x.Withheld, fmt.Sprintf("a change to %s would %s, but %s", size.Text, size.Saved.spell(false), w.rule(r)))
 		}
 	}
 	return s, err
@@ -78,9 +78,9 @@ func (w *workload) describeSize(s *savings.Size, period time.Duration, prices cl
 	var parts []string
 	if v := s.Requests[schemas.CPU]; v > 0 {
 		out.CPUPercent, out.MinReplicas, out.MaxReplicas = int(math.Round(100*s.Target)), s.MinReplicas, s.MaxReplicas
-		text := fmt.Sprintf("request %s CPU instead of %s, with %d-%d at %d %%", amountOf(schemas.CPU, v), amountOf(schemas.CPU, p.Requests[schemas.CPU]), s.MinReplicas, s.MaxReplicas, out.CPUPercent)
+		text := fmt.Sprintf("request %s CPU instead of %s, with %d to %d replicas and a target of %d %%", amountOf(schemas.CPU, v), amountOf(schemas.CPU, p.Requests[schemas.CPU]), s.MinReplicas, s.MaxReplicas, out.CPUPercent)
 		if p.StartCPU == 0 {
-			text += " (the CPU of a start is not known)"
+			text += " (the CPU that a pod needs to start is unknown)"
 		}
 		parts = append(parts, text)
 	}
@@ -115,7 +115,7 @@ func (r *Report) sizes() (notes []string) {
 	if lessMemory && time.Since(r.To) > 2*day {
 		notes = append(notes, fmt.Sprintf("Warning: the usage ends on %s. Before you lower memory, check that pods have not needed more since.", r.lastDay().Format("2 January 2006")))
 	}
-	return append([]string{"Pods of another size would " + r.Sizes.spell(r.Priced) + ":"}, notes...)
+	return append([]string{"Compared with today's requests, resized pods would " + r.Sizes.spell(r.Priced) + ":"}, notes...)
 }
 
 // spell says what is saved, such as "save 2.00 cores, and cost 0.50 more GiB".
@@ -129,7 +129,7 @@ func (s *Saved) spell(priced bool) string {
 		}
 	}
 	add(s.Cores, "cores")
-	add(s.GiB, "GiB")
+	add(s.GiB, "GiB of memory")
 	if priced {
 		add(s.Money, "at your prices on these days")
 	}

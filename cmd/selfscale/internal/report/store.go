@@ -79,7 +79,7 @@ func fromStore(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c
 		in.Notes = append(in.Notes, "The store does not know all autoscalers. "+assumed)
 	}
 	if missing.minutes {
-		in.Notes = append(in.Notes, fmt.Sprintf("For a part of the days that are judged, the usage is known every %.0f minutes only. Shorter peaks are not in it.", snapshot.Step().Minutes()))
+		in.Notes = append(in.Notes, fmt.Sprintf("On some of the simulated days, the usage is known only every %.0f minutes, which hides shorter peaks.", snapshot.Step().Minutes()))
 	}
 	return in, nil
 }

@@ -25,7 +25,11 @@ const adviceWidth = 46
 const few = 20
 
 // badMinutes explains the most important column.
-const badMinutes = "bad min: minutes in which the demand was more than the Ready pods serve"
+const badMinutes = "bad min: minutes in which the load was more than the Ready pods could serve"
+
+// aboutColumns explains the pairs of columns that are compared with the HPA today.
+const aboutColumns = `floors only: the same HPA in mode Auto, in which self-scaling raises its minReplicas ahead of the load
+as recommended: the result if you follow the recommendation in that row`
 
 // write writes the report in one of its forms.
 func (r *Report) write(w io.Writer, form string) error {
@@ -70,11 +74,9 @@ func (r *Report) writeTable(w io.Writer) error {
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(w, "\n%s\ncost: %s\n\n%s\n", badMinutes, r.unit(), r.conclusion())
-	for _, n := range r.Notes {
-		if err == nil {
-			_, err = fmt.Fprintln(w, n)
-		}
+	_, err := fmt.Fprintf(w, "\n%s\ncost: %s; percentages compare with the HPA today\n%s\n\n%s\n", badMinutes, r.unit(), aboutColumns, r.conclusion())
+	if err == nil && len(r.Notes) > 0 {
+		_, err = fmt.Fprintf(w, "\n%s\n", strings.Join(r.Notes, "\n"))
 	}
 	return err
 }
@@ -90,18 +92,22 @@ func (r *Report) conclusion() string {
 	if r.Total.Today.ReplicaHours == 0 {
 		return "No workload could be simulated. The table gives the reasons."
 	}
-	return fmt.Sprintf("As recommended: %s.\n%sWith floors and nightly tuning for all workloads: %s.\nWith an HPA alone that is tuned each night: %s.\nPod starts: %d today, %d as recommended.",
+	return fmt.Sprintf(`Compared with the HPAs today:
+  If you follow the recommendations: %s.
+%s  With floors and --tuning apply for every workload: %s.
+  With HPAs that are tuned each night, but no floors: %s.
+Pod starts: %d today, and %d if you follow the recommendations.`,
 		r.compared(&r.Total.Recommended), r.bargains(), r.compared(&r.Total.Advised), r.compared(&r.Total.TunedHPA), r.Total.Today.PodStarts, r.Total.Recommended.PodStarts)
 }
 
-// compared compares an outcome with that of today, such as "82 % fewer bad minutes for 3 %
-// less".
+// compared compares an outcome with that of today, such as "82 % fewer bad minutes, and 3 %
+// more replica-hours".
 func (r *Report) compared(o *Outcome) string {
 	today := &r.Total.Today
 	bad := "as many bad minutes"
 	switch {
 	case today.BadMinutes == 0 && o.BadMinutes == 0:
-		bad = "no bad minute, as today"
+		bad = "still no bad minutes"
 	case today.BadMinutes == 0:
 		bad = replicas.Count(int32(o.BadMinutes), "bad minute") + " instead of none"
 	case o.BadMinutes != today.BadMinutes && max(o.BadMinutes, today.BadMinutes) < few:
@@ -111,12 +117,12 @@ func (r *Report) compared(o *Outcome) string {
 	}
 	percent := change(r.cost(o), r.cost(today))
 	if percent == 0 {
-		return bad + " for the same cost"
+		return bad + ", and the same cost"
 	}
 	if r.Priced {
-		return bad + " for " + moreOrLess(percent, "more money", "less money")
+		return bad + ", and " + moreOrLess(percent, "higher cost", "lower cost")
 	}
-	return bad + " for " + moreOrLess(percent, "more replica-hours", "fewer replica-hours")
+	return bad + ", and " + moreOrLess(percent, "more replica-hours", "fewer replica-hours")
 }
 
 // unit says what the cost is in.
@@ -125,9 +131,9 @@ func (r *Report) unit() string {
 		return "what the pods request, at your prices"
 	}
 	if r.Total.Recommended.SizedHours != r.Total.Recommended.ReplicaHours {
-		return "replica-hours, the hours of all pods together; a resized pod counts in proportion to its CPU request"
+		return "replica-hours (one pod for one hour), with resized pods weighted by their CPU request"
 	}
-	return "replica-hours, the hours of all pods together"
+	return "replica-hours (one pod for one hour)"
 }
 
 func moreOrLess(percent float64, more, less string) string {

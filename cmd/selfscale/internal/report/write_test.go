@@ -160,7 +160,7 @@ func TestRequestsFallOnlyWithEvidenceAndTheirObject(t *testing.T) {
 	}{
 		"all is known":                            {sizes, plain, []string{deployment(app)}, halved, "Warning: the usage ends on 9 January 2026"},
 		"a peak in the last hour":                 {sizes, from(9*24-1, "2,4Gi,1Gi,0", "2,4Gi,3500Mi,0"), []string{deployment(app)}, cpu, ""},
-		"a kill this morning":                     {sizes, from(last, "2,4Gi,1Gi,0", "2,4Gi,1Gi,1"), []string{deployment(app)}, cpu, "would save 6.00 GiB, but a container was OOM-killed"},
+		"a kill this morning":                     {sizes, from(last, "2,4Gi,1Gi,0", "2,4Gi,1Gi,1"), []string{deployment(app)}, cpu, "would save 6.00 GiB of memory, but a container was OOM-killed"},
 		"no kills are counted since this morning": {sizes, from(last, "2,4Gi,1Gi,0", "2,4Gi,1Gi,"), []string{deployment(app)}, cpu, "OOM kills cannot be ruled out"},
 		"requests of yesterday":                   {sizes, from(8*24, "2,8Gi,1Gi,0", "2,4Gi,1Gi,0"), []string{deployment(app)}, same, "Run the report again after 16 January"},
 		"requests of last week":                   {sizes, from(24, "2,8Gi,1Gi,0", "2,4Gi,1Gi,0"), []string{deployment(app)}, halved, ""},
@@ -392,7 +392,7 @@ func TestFloorsFollowTheTimeZoneAndTheCalendar(t *testing.T) {
 func TestAMemoryTargetKeepsTheRequestAndSaysSo(t *testing.T) {
 	w := write(t, idlePods(t, sizes+",memory", always("2,4Gi,1Gi,0,3Gi")), deployment(app), hpaOn(3, onCPU, strings.Replace(onCPU, "cpu", "memory", 1)))
 	w.wantPatched(t, deployment(app), `"memory":"4Gi"`)
-	if !strings.Contains(w.said, "would save 6.00 GiB, but another request would move the memory target") {
+	if !strings.Contains(w.said, "would save 6.00 GiB of memory, but another request would move the memory target") {
 		t.Errorf("the notes are\n%s", w.said)
 	}
 }
@@ -403,7 +403,7 @@ func TestATargetThatPodsNeverExceededIsNamedWithItsSaving(t *testing.T) {
 		return fmt.Sprintf("%d,%.3f,0.2", at, 5+2*math.Sin(float64(at)/86400*2*math.Pi))
 	})
 	w := write(t, o, strings.Replace(hpaOn(2, onCPU), "maxReplicas: 30", "maxReplicas: 90", 1))
-	if !regexp.MustCompile(`^leave it for now: target 80 % would save 1\d %, but needs a load test$`).MatchString(w.Advice.Text) || !strings.Contains(w.said, "not seen above 88 %") ||
+	if !regexp.MustCompile(`^keep the HPA as it is for now: target 80 % would save 1\d % of the replica-hours, but first needs a load test$`).MatchString(w.Advice.Text) || !strings.Contains(w.said, "not seen above 88 %") ||
 		w.Recommended.ReplicaHours != w.Today.ReplicaHours {
 		t.Errorf("%+v\n%s", w.Workload, w.said)
 	}

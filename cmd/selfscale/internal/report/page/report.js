@@ -13,7 +13,7 @@
   const number = v => Math.round(v).toLocaleString('en');
   const unit = report.priced ? 'cost' : 'replica-hours';
   const cost = o => (report.priced ? o.cost ?? 0 : o.sizedHours ?? o.replicaHours);
-  const change = (v, from) => (from ? Math.round(100 * (v / from - 1)) : 0);
+  const change = (v, from) => (from ? Math.round(100 * (Math.max(v, v > 0 ? from / 100 : 0) / from - 1)) : 0); // not -100 % while something is left
   const signed = p => (p === 0 ? 'same' : `${p > 0 ? '+' : '\u2212'}${Math.abs(p)} %`);
   const colour = p => (p < 0 ? 'good' : p > 0 ? 'bad' : '');
   const date = (t, more) => new Date(t).toLocaleDateString('en-GB', {day: 'numeric', month: 'long', timeZone: 'UTC', ...more});
@@ -111,7 +111,7 @@
   function workload(w, i) {
     const m = report.mornings[i];
     if (!m.need) return null;
-    const match = w.match === undefined ? null : node('span', {class: 'muted'}, `replay and reality agree in ${w.match} % of the minutes`);
+    const match = w.match === undefined ? null : node('span', {class: 'muted'}, `the simulated number of pods matches the real one in ${w.match} % of the minutes`);
     return node('section', {class: 'card', id: `w${i}`, tabindex: -1},
       node('header', {}, node('h3', {}, m.label), node('span', {class: 'muted'}, m.settings), node('span', {}, w.advice.text), match),
       node('p', {class: 'muted'}, `${date(m.start * 1000, {weekday: 'long'})}, the worst six hours: ${minutes(m.badToday)} today, ${number(m.badAdvised)} with floors and nightly tuning.`),
@@ -119,19 +119,22 @@
   }
 
   const assumed = [
-    'A minute is bad if the pods that are Ready request less than the demand. Minutes that not even maxReplicas could serve are not counted.',
+    'Minutes in which not even maxReplicas pods could serve the load do not count as bad minutes.',
     'Floors and nightly tuning come from the week before each day. A recommended change to a manifest comes from the last week, and is simulated on all days.',
-    'The load is spread evenly over the Ready pods, pods always fit on a node, and all of a workload need the same time to start.',
-    'Usage is taken for the demand. A pod that was throttled would have used more.',
-    ...(report.priced ? ['The cost is that of what the pods request. Nodes that stay cost as much as before.'] : []),
+    'The load is spread evenly over the Ready pods, pods always fit on a node, and all pods of a workload need the same time to start.',
+    'The measured usage stands for the load, although a throttled pod would have used more.',
+    ...(report.priced ? ['The cost is the price of what the pods request. You save money only if nodes are removed as a result.'] : []),
     ...(report.notes ?? []),
   ];
   document.getElementById('report').replaceChildren(
     node('h1', {}, 'What self-scaling would have saved and cost'),
     node('p', {class: 'muted'}, `${report.days} ${report.days === 1 ? 'day' : 'days'} of ${report.workloads.length} workloads, ${date(report.from)} to ${date(Date.parse(report.to) - 6e4, {year: 'numeric'})} (UTC), from ${report.source}`),
-    report.total.today.replicaHours === 0 ? node('p', {}, report.conclusion[0]) : node('dl', {class: 'tiles'}, tile('HPA today', report.total.today), tile('As recommended', report.total.recommended), tile('An HPA alone, tuned each night', report.total.tunedHPA)),
-    node('h2', {}, 'Workloads'), table(),
-    node('h2', {}, report.workloads.length > 100 ? 'The worst mornings' : 'The worst morning of each workload'), key(), ...report.workloads.map(workload).filter(Boolean),
+    node('p', {}, 'In a bad minute, the load is more than the Ready pods can serve. A replica-hour is one pod for one hour. Percentages compare with the HPA today.'),
+    report.total.today.replicaHours === 0 ? node('p', {}, report.conclusion[0]) : node('dl', {class: 'tiles'}, tile('HPA today', report.total.today), tile('If you follow the recommendations', report.total.recommended), tile('HPAs tuned each night, without floors', report.total.tunedHPA)),
+    node('h2', {}, 'Workloads'),
+    node('p', {class: 'muted'}, '“Floors only” is the same HPA in mode Auto, in which self-scaling raises its minReplicas (the floor) ahead of the load. “As recommended” is the result if you follow the recommendation in that row.'),
+    table(),
+    node('h2', {}, report.workloads.length > 100 ? 'The worst six hours of the first 100 workloads' : 'The worst six hours of each workload'), key(), ...report.workloads.map(workload).filter(Boolean),
     node('h2', {}, 'What is assumed'), node('ul', {}, assumed.map(a => node('li', {}, a))));
 
   const draw = () => charts.forEach(f => f());
