@@ -79,6 +79,7 @@ var ours = map[string][]string{
 	"internal/event":     {"schemas", "autoscaler/replicas", "internal/event"}, // no Kubernetes and no store
 	"internal/floor":     {"schemas", "autoscaler/replicas"},                   // no Kubernetes, so that the simulator runs it too
 	"internal/defaults":  {"schemas"},
+	"internal/docsample": {}, // for tests of the manual
 	"internal/promotion": {"schemas", "autoscaler/tuning", "store/artifact", "store/daily"},
 
 	// The network for real-time floors links no Gorgonia, because the controller runs it.

@@ -4,17 +4,23 @@ package demo
 
 import (
 	"encoding/json"
+	"flag"
 	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/self-scaling/self-scaling/internal/docsample"
 )
+
+var rewrite = flag.Bool("rewrite", false, "write the real numbers into the samples of the manual")
 
 // What is promised, on two cores.
 const (
@@ -66,6 +72,7 @@ func TestDemoKeepsItsPromises(t *testing.T) {
 	if !strings.Contains(string(out), "  selfscale report\n") {
 		t.Error("the output does not say how to do the same for one's own services")
 	}
+	holdSamples(t, string(out))
 
 	data, err := os.ReadFile(filepath.Join(dir, "summary.json"))
 	if err != nil {
@@ -131,6 +138,29 @@ func TestDemoKeepsItsPromises(t *testing.T) {
 		}
 	} else {
 		t.Logf("peak memory is not known on %s", runtime.GOOS)
+	}
+}
+
+// holdSamples fails the test if the manual shows output that the demo does not print.
+func holdSamples(t *testing.T, output string) {
+	pages, err := docsample.Pages("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := docsample.Read(pages...)
+	all = slices.DeleteFunc(all, func(s docsample.Sample) bool { return !slices.Equal(s.Args(), []string{"demo"}) })
+	if err != nil || len(all) == 0 {
+		t.Fatalf("the manual has no sample of the demo (%v)", err)
+	}
+	for _, s := range all {
+		if *rewrite {
+			if err := s.Rewrite(output); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := s.Compare(output); err != nil {
+			t.Errorf("%v\nTo update the numbers, run go test -tags demo ./test/demo -args -rewrite, and then check the text around the sample.", err)
+		}
 	}
 }
 
