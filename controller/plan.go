@@ -226,6 +226,10 @@ func (s *switched) runID() string { return modePrefix + s.since.UTC().Format("20
 // failed, the next cycle decides.
 func (s *switched) answered(runs []workflows.Run) bool {
 	return slices.ContainsFunc(runs, func(r workflows.Run) bool {
+		// A run that makes up for an earlier slot may repeat one from before a restart, and then decides nothing.
+		if slot, ok := schedule.Slot(r.Pipeline, r.ID); ok && slot.Before(s.since) {
+			return false
+		}
 		return r.ID == s.runID() || (r.Pipeline == "infer" || r.Pipeline == "cycle") && !r.Submitted.Before(s.since)
 	})
 }

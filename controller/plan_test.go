@@ -256,3 +256,14 @@ func TestTheRunIDTellsWhatStartedARun(t *testing.T) {
 		}
 	}
 }
+
+// After an upgrade, the standalone pod submits the cycle of the present quarter hour again.
+func TestACycleOfAnEarlierSlotDoesNotAnswerASwitch(t *testing.T) {
+	s := switched{[]schemas.ComponentID{web("web")}, at(3)}
+	for slot, want := range map[int]bool{0: false, 15: true} {
+		cycle := run("cycle", schedule.RunID("cycle", at(slot)), max(slot, 3), workflows.Succeeded)
+		if got := s.answered([]workflows.Run{cycle}); got != want {
+			t.Errorf("%s answers a switch at 12:03: %t, want %t", cycle.ID, got, want)
+		}
+	}
+}
