@@ -51,7 +51,7 @@ func TestALiveFloorFollowsTheUsage(t *testing.T) {
 	holds := func() error {
 		got := r.get(t, "hpa/web-0", `{.spec.minReplicas}|{.metadata.annotations.self-scaling\.github\.io/live-floor}`)
 		least, live, _ := strings.Cut(got, "|")
-		if n, _ := strconv.Atoi(least); n < 3 || !strings.HasPrefix(live, least+": the CPU usage was ") {
+		if n, _ := strconv.Atoi(least); n < 3 || !strings.HasPrefix(live, least+": CPU usage was ") {
 			return fmt.Errorf("minReplicas is %s, and the live floor %q; %+v", least, live, r.status(t, "web"))
 		}
 		return nil
