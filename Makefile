@@ -143,7 +143,7 @@ test-writes: ## write a thousand floors with a working and a silent webhook, and
 	$(GO) build -o bin/ ./cmd/selfscale ./cmd/inference
 	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'AThousandFloors|ReadOnlyTrial' . -args -selfscale '$(abspath bin/selfscale)'
 
-test-standalone: ## measure standalone with WORKLOADS=1000 on kwok, and with a tenth of them (at most 60 minutes)
+test-standalone: ## measure standalone with WORKLOADS=1000 on kwok, and with a tenth of them (about 15 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale
 	tools="$$($(GO) run ./test/cluster path)" && kwok="$$($(GO) run ./test/cluster kwok)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 2h -tags gitops -v -run StandaloneWith . -args -selfscale '$(abspath bin/selfscale)' -kwok "$$kwok" -workloads '$(or $(WORKLOADS),1000)'
 
@@ -189,7 +189,7 @@ e2e-writer: ## check the writer of floors against the cluster's API server (at m
 	@$(MAKE) cluster
 	KUBECONFIG="$$($(GO) run ./test/cluster kubeconfig)" $(GO) test -count=1 -tags apiserver -run '^TestServer' ./controller/cluster/bind
 
-e2e-manual: ## run the helm, kubectl, argo and curl lines of the manual, in each way to install (at most 60 minutes)
+e2e-manual: ## run the helm, kubectl, argo and curl lines of the manual, in each way to install (about 5 minutes)
 	@$(MAKE) cluster
 	ARGO='$(ARGO)' $(E2E) -run '^TestManual'
 
@@ -217,7 +217,7 @@ e2e-balance: ## compare a replay with real autoscalers (at most 60 minutes)
 	@$(MAKE) cluster
 	ARGO='$(ARGO)' $(E2E) -run '^TestBalance'
 
-e2e-scale: ## simulate a thousand workloads and ten thousand pods (at most 60 minutes)
+e2e-scale: ## simulate a thousand workloads and ten thousand pods (about 15 minutes)
 	@$(MAKE) cluster
 	KWOK="$$($(GO) run ./test/cluster kwok)" ARGO='$(ARGO)' $(E2E) -run '^TestScale'
 
