@@ -98,7 +98,7 @@ func Train(ctx context.Context, histories []schemas.History, o Options) (*schema
 		}
 	}
 	if len(targets) == 0 {
-		m.Verdict = "no component has a measured series"
+		m.Verdict = "no workload has measured usage"
 		return m, nil, nil
 	}
 	m.Period = o.Season
@@ -116,11 +116,11 @@ func Train(ctx context.Context, histories []schemas.History, o Options) (*schema
 	// once, and the record of each series knows their errors.
 	weights := o.Initial
 	if o.ScoreOnly {
-		m.Verdict = "not trained: the forecasters of quarter hours were only tested"
+		m.Verdict = "not trained: the models for 15-minute forecasts were only tested"
 	} else if nights := rest(o.Before, m, targets); nights > 0 && !o.Scratch {
 		m.Fruitless, m.Rested = o.Before.Fruitless, o.Before.Rested+1
 		next := m.To.Add(time.Duration(nights*m.Period) * m.Step)
-		m.Verdict = fmt.Sprintf("not trained: trainings that found nothing better in a row: %d; the next one is on %s", m.Fruitless, next.Format(time.DateOnly))
+		m.Verdict = fmt.Sprintf("not trained: after trainings that found nothing better (%d in a row), the next one is on %s", m.Fruitless, next.Format(time.DateOnly))
 	} else {
 		var err error
 		if weights, err = sm.learn(ctx, m, targets, o); err != nil {
@@ -181,10 +181,10 @@ func (s *sampler) learn(ctx context.Context, m *schemas.Model, targets []target,
 	m.Steps, m.Loss, m.BankLoss = res.Steps, &res.Loss, &res.BankLoss
 	if o.Scratch {
 		if res.Loss < acceptBelow*res.BankLoss && !(res.Loss >= acceptGain*res.InitialLoss) {
-			m.Verdict = fmt.Sprintf("accepted: pinball loss on the newest day %.4f, the bank alone %.4f", res.Loss, res.BankLoss)
+			m.Verdict = fmt.Sprintf("accepted: the pinball loss on the newest day is %.4f, and that of the statistical models alone is %.4f", res.Loss, res.BankLoss)
 			return res.Weights, nil
 		}
-		m.Verdict = fmt.Sprintf("not accepted: pinball loss on the newest day %.4f is not clearly below that of the bank, %.4f", res.Loss, res.BankLoss)
+		m.Verdict = fmt.Sprintf("not accepted: the pinball loss on the newest day, %.4f, is not clearly below that of the statistical models alone, %.4f", res.Loss, res.BankLoss)
 		return o.Initial, nil
 	}
 	c := &comparison{}
