@@ -350,6 +350,18 @@ func (p *tab) fits() {
 	}
 }
 
+// uncut fails the test where a cell of the list of workloads, whose rows have a fixed height, does not show all of its text.
+func (p *tab) uncut() {
+	p.t.Helper()
+	var cut []string
+	p.eval(`[...document.querySelectorAll('.list.components tr.row > td, .fault span')]
+		.filter(e => e.scrollWidth > e.clientWidth + 1 || e.scrollHeight > e.clientHeight + 1 || e.getBoundingClientRect().bottom > e.closest('tr').getBoundingClientRect().bottom + 1)
+		.map(e => innerWidth + ' px wide: ' + e.textContent)`, &cut)
+	for _, text := range cut {
+		p.t.Errorf("cut off, %s", text)
+	}
+}
+
 func navigate(url string) chromedp.Action[chromedp.Void] { return chromedp.Navigate(url) }
 
 func mouseAt(x, y float64) chromedp.Action[chromedp.Void] { return chromedp.MouseClickXY(x, y) }

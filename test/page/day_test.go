@@ -65,8 +65,8 @@ func TestOneFloorOverADay(t *testing.T) {
 		for _, c := range chosen {
 			p.goTo("#/components/" + path(c))
 			p.until("there is one floor", fmt.Sprintf(sameFloor, path(c)))
-			var why string
-			if p.eval(`document.querySelector('.floor p').textContent`, &why); strings.HasPrefix(why, "This is a real-time floor") {
+			now := read[wire.Component](w, "v1/components/"+path(c))
+			if now.LiveFloor != nil && now.LiveFloor.Replicas > 0 && strings.Contains(strings.ToLower(now.FloorWhy), strings.ToLower(now.LiveFloor.Message)) {
 				live[c.Policy.Mode]++
 				shown[c.Policy.Mode] = path(c)
 			}
@@ -91,7 +91,7 @@ func TestOneFloorOverADay(t *testing.T) {
 		p.shoot("day-" + string(mode))
 	}
 	p.goTo("#/savings")
-	p.sees("Money (EUR)")
+	p.sees("Cost (EUR)")
 	p.shoot("day-savings")
 	p.quiet()
 }

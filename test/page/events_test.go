@@ -99,7 +99,7 @@ func TestAnEventIsCheckedCreatedAndEnded(t *testing.T) {
 			p.click("dialog button", "Check")
 			p.sees("Write the labels as name=value")
 			p.fill("Labels", "tier=web")
-			p.fill("Pods", "timesCurrent")
+			p.fill("Pods for each workload", "timesCurrent")
 			p.click("dialog button", "Check")
 			judge("event-check", "It needs 8 pods, but its maxReplicas is 7.")
 			if all, _ := w.events.List(t.Context()); len(all) != 1 {

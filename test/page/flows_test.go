@@ -48,8 +48,8 @@ func TestSwitchMode(t *testing.T) {
 	p.click(switchOf(name), "Auto")
 	p.sees("Switch " + name + " to Auto?")
 	for _, text := range []string{
-		"writes one field, minReplicas of HPA catalogue-images", "between your minReplicas (2) and your maxReplicas (20)",
-		"The HPA goes on reacting above the floor", "your own minReplicas comes back", "the floor would be",
+		"raises minReplicas of HPA catalogue-images", "between your minReplicas (2) and your maxReplicas (20)",
+		"Above the floor, the autoscaler still adds and removes pods", "Your own settings are restored", "the floor would be",
 	} {
 		p.sees(text)
 	}
@@ -61,7 +61,7 @@ func TestSwitchMode(t *testing.T) {
 
 	p.click(switchOf(name), "Auto")
 	p.click("dialog button", "Switch to Auto")
-	p.sees(name + " is Auto now.")
+	p.sees(name + " is now in mode Auto.")
 	p.until("the switch shows it", pressed(name, schemas.Auto))
 	w.hasMode(images, schemas.Auto)
 	if got := p.focused(); got != "Auto" {
@@ -70,7 +70,7 @@ func TestSwitchMode(t *testing.T) {
 
 	// Leaving Auto has consequences as well; going from Off to Shadow has none.
 	p.click(switchOf(search.String()), "Off")
-	p.sees("Forecasts and decisions end.")
+	p.sees("self-scaling stops computing floors.")
 	p.sees("The floor of " + search.String() + " is ")
 	p.shoot("confirm-off")
 	p.click("dialog button", "Cancel")
@@ -88,11 +88,11 @@ func TestSwitchService(t *testing.T) {
 	p.open(w.url)
 	p.click("a", "shop / catalogue")
 	p.until("only the service is listed", `document.querySelectorAll('tr.row').length === 2`)
-	p.click(switchOf("service shop/catalogue"), "Auto")
-	p.sees("1 component will change: images.")
+	p.click(switchOf("group shop/catalogue"), "Auto")
+	p.sees("1 workload will change: images.")
 	p.click("dialog button", "Switch to Auto")
-	p.sees("All of service shop/catalogue is Auto now.")
-	p.until("the service's switch shows it", pressed("service shop/catalogue", schemas.Auto))
+	p.sees("All workloads of group shop/catalogue are now in mode Auto.")
+	p.until("the service's switch shows it", pressed("group shop/catalogue", schemas.Auto))
 	w.hasMode(images, schemas.Auto)
 	w.hasMode(search, schemas.Auto)
 	// A component that comes later has the service's mode too.
@@ -138,7 +138,7 @@ func TestStartRun(t *testing.T) {
 	p.until("it is stopped", `document.querySelector('.facts .badge').textContent === 'Stopped'`)
 	var first string
 	p.eval(`location.hash`, &first)
-	p.click("button", "Try again")
+	p.click("button", "Retry")
 	p.until("another run is open", fmt.Sprintf(`location.hash.startsWith('#/runs/') && location.hash !== %q`, first))
 	p.until("it succeeds", `document.querySelector('.facts .badge')?.textContent === 'Succeeded'`)
 	if streams.Load() == 0 {
@@ -190,8 +190,8 @@ func TestComponent(t *testing.T) {
 		t.Fatal(err)
 	}
 	newest := history.Buckets[len(history.Buckets)-1]
-	p.click("summary", "Show the steps")
-	p.sees("What must be served")
+	p.click("summary", "Show how it was computed")
+	p.sees("Time to cover")
 	p.click("summary", "Show as a table")
 	p.until("the table has a day before now and a day after", `document.querySelectorAll('.as-table tbody tr').length > 185`)
 	var row []string
@@ -240,14 +240,14 @@ func TestManyComponents(t *testing.T) {
 	p := newTab(t, desk)
 	p.open(w.url)
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
-	p.sees("10,007 components")
+	p.sees("10,007 workloads")
 	faults := 11 // and those whose maxReplicas is too low
 	for _, c := range read[wire.ComponentList](w, "v1/components?state=attention").Items {
 		if c.Decision != nil && c.Decision.Shortage != nil {
 			faults++
 		}
 	}
-	attention := fmt.Sprint(faults, " components need attention")
+	attention := fmt.Sprint(faults, " workloads need attention")
 	p.sees(attention)
 	p.until("only what is near the screen is there", `document.querySelectorAll('tr.row').length < 100`)
 
@@ -256,23 +256,19 @@ func TestManyComponents(t *testing.T) {
 	for _, width := range []int64{1280, 1920, 900, 390} {
 		p.see(look{width: width, height: 900})
 		p.sees("Deployment part-999 cannot be scaled.")
-		p.sees("Set requests to get a floor.")
-		var cut []string
-		p.eval(`[...document.querySelectorAll('.fault, .fault span')].filter(e => e.scrollWidth > e.clientWidth + 1 || e.scrollHeight > e.clientHeight + 1 || e.getBoundingClientRect().bottom > e.closest('tr').getBoundingClientRect().bottom).map(e => e.textContent)`, &cut)
-		if len(cut) > 0 {
-			t.Errorf("%d pixels wide, this is cut off: %q", width, cut)
-		}
+		p.sees("Set resources.requests on the containers.")
+		p.uncut()
 		p.shoot(fmt.Sprint("attention-", width))
 	}
 	p.see(desk)
 	p.open(w.url + "#/components?search=part-999")
-	p.sees("Left alone")
+	p.sees("Cannot be scaled")
 	p.open(w.url)
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
 
 	// The search is the first thing that a user does. It is timed from the last key on.
 	const row = `document.querySelector('tr.row a')?.textContent`
-	p.click("[type=search]", "Search components")
+	p.click("[type=search]", "Search workloads")
 	p.press("part-9123")
 	var took float64
 	p.eval(`new Promise(done => {
@@ -281,7 +277,7 @@ func TestManyComponents(t *testing.T) {
 		look();
 	})`, &took)
 	t.Logf("found after %.0f ms", took)
-	p.sees("1 of 10,007 components")
+	p.sees("1 of 10,007 workloads")
 	p.until("the search is in the address", `location.hash.endsWith('?search=part-9123')`)
 	p.press("x")
 	p.sees("Nothing matches")
@@ -418,7 +414,7 @@ func TestSignIn(t *testing.T) {
 	w := newWorld(t, setup{access: users{}})
 	p := newTab(t, desk)
 	p.open(w.url)
-	p.sees("This API wants a Kubernetes token.")
+	p.sees("Paste a Kubernetes token.")
 	p.accessible()
 	p.shoot("sign-in")
 	enter := func(token string) {
@@ -447,7 +443,7 @@ func TestSignIn(t *testing.T) {
 
 	p.click("summary", "Settings")
 	p.click("button", "Forget the token")
-	p.sees("This API wants a Kubernetes token.")
+	p.sees("Paste a Kubernetes token.")
 	enter("operator-token")
 	p.until("the buttons work", `document.querySelector('.actions button') && [...document.querySelectorAll('.actions button')].every(b => !b.disabled)`)
 	p.quiet()
@@ -459,7 +455,7 @@ func TestStoreDown(t *testing.T) {
 	p.open(w.url)
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
 	w.bucket.broken.Store(true)
-	p.sees("The store cannot be read since")
+	p.sees("has been unreachable since")
 	p.sees("connection refused")
 	p.sees("queue-consumer-with-a-long-name") // what was read before is still there
 	p.accessible()
@@ -512,8 +508,8 @@ func TestDemonstration(t *testing.T) {
 	p.eval(clock, &before)
 	p.until("minutes pass in seconds", fmt.Sprintf(clock+` !== %q`, before))
 	p.shoot("demonstration")
-	p.click("button", "Pause")
-	p.until("it can go on", `[...document.querySelectorAll('button')].some(b => b.textContent === 'Resume')`)
+	p.click("button", "Stop the clock")
+	p.until("it can go on", `[...document.querySelectorAll('button')].some(b => b.textContent === 'Start the clock')`)
 	_, first := w.ask("GET", "v1/status", "", nil)
 	p.until("the page has the server's time", clock)
 	_, second := w.ask("GET", "v1/status", "", nil)
@@ -533,10 +529,10 @@ func TestChangeSettings(t *testing.T) {
 	p.open(w.url + "#/components/shop/catalogue/search")
 	p.click(".actions button", "Settings")
 	p.until("the form is there", `document.querySelector('dialog fieldset input')`)
-	p.eval(`document.querySelector('dialog fieldset input').focus()`, nil)
+	p.eval(`document.querySelector('dialog [name=minReplicas]').focus()`, nil)
 	p.press("3")
-	p.eval(`(() => { const s = document.querySelector('dialog select'); s.value = 'strict'; s.dispatchEvent(new Event('change', {bubbles: true})); })()`, nil)
-	p.click("dialog button", "Announce a floor")
+	p.eval(`(() => { const s = document.querySelector('dialog [name=protection]'); s.value = 'strict'; s.dispatchEvent(new Event('change', {bubbles: true})); })()`, nil)
+	p.click("dialog button", "Schedule a floor")
 	p.until("the floor can be described", `document.querySelector('.announced')`)
 	p.accessible()
 	p.shoot("settings-announced")
@@ -563,12 +559,12 @@ func TestChangeSettings(t *testing.T) {
 	p.sees("“Lowest floor” is 60, which is more than “Highest floor” (20).")
 	p.shoot("settings-refused")
 	fill("Lowest floor", "3")
-	fill("Target CPU use", "1")
+	fill("CPU target", "1")
 	p.click("dialog button", "Save")
-	p.sees("“Target CPU use of a pod, in %” must be a whole percentage from 2 to 1000, but is 1")
-	fill("Target CPU use", "")
+	p.sees("“CPU target” must be a whole percentage from 2 to 1000, but is 1")
+	fill("CPU target", "")
 	p.click("dialog button", "Save")
-	p.sees("The settings of shop/catalogue/search have changed.")
+	p.sees("The settings of shop/catalogue/search were saved.")
 	got := w.services.settings(search)
 	if got.MinReplicas == nil || *got.MinReplicas != 3 || got.Protection == nil || *got.Protection != "strict" || len(got.Announced) != 1 || got.Announced[0].TimeZone != "Europe/Athens" || got.Announced[0].Date != "2026-11-27" || got.Announced[0].MinReplicas != 12 {
 		t.Errorf("the settings are %+v", got)
@@ -595,7 +591,7 @@ func TestChangeTheBudgetAndIgnoreAPeriod(t *testing.T) {
 			input.dispatchEvent(new Event('input', {bubbles: true}));
 		})()`, label, value), nil)
 	}
-	fill("Most that floors may add", "20")
+	fill("Budget", "20")
 	fill("From", "2026-03-17T12:00")
 	fill("To", "2026-03-17T11:00")
 	p.click("dialog button", "Save")
@@ -603,7 +599,7 @@ func TestChangeTheBudgetAndIgnoreAPeriod(t *testing.T) {
 	fill("To", "2026-03-17T15:00")
 	p.shoot("settings-ignored")
 	p.click("dialog button", "Save")
-	p.sees("The settings of shop/catalogue/search have changed.")
+	p.sees("The settings of shop/catalogue/search were saved.")
 	got := w.services.settings(search)
 	if got.Budget == nil || *got.Budget != 20 || len(got.Ignored) != 1 || got.Ignored[0].From != "2026-03-17T10:00:00Z" || got.Ignored[0].To != "2026-03-17T13:00:00Z" {
 		t.Errorf("the settings are %+v", got)
@@ -614,7 +610,7 @@ func TestChangeTheBudgetAndIgnoreAPeriod(t *testing.T) {
 // The first cards say what the floors were worth, in minutes that an operator can judge.
 func TestStory(t *testing.T) {
 	sum := func(components, short, alone int) wire.BalanceSum {
-		return wire.BalanceSum{Components: components, ShortMinutes: short, ShortMinutesAlone: alone, AvoidedMinutes: alone - short, Peaks: 525, CoveredPeaks: 368, SpentHours: 209, SavedHours: 25}
+		return wire.BalanceSum{Components: components, ShortMinutes: short, ShortMinutesAlone: alone, AvoidedMinutes: alone - short, ReplicaHours: 2484.4, ReplicaHoursAlone: 2300}
 	}
 	for _, tt := range []struct {
 		name         string
@@ -622,11 +618,12 @@ func TestStory(t *testing.T) {
 		says         []string
 	}{
 		{"in Auto", sum(2, 205, 890), sum(1, 900, 1), []string{
-			"685 fewer bad minutes", "At a cost of 184 replica-hours.", "77 % fewer bad minutes", "410 instead of 1,780 in the last 2 days."}},
-		{"in Shadow", sum(0, 0, 0), sum(1, 10, 40), []string{"75 % fewer bad minutes", "20 instead of 80 in the last 2 days, if floors were written."}},
-		{"worse", sum(1, 40, 10), sum(0, 0, 0), []string{"60 more bad minutes than without floors"}},
+			"685 fewer bad minutes", "205 instead of 890 with the autoscalers alone, for 2,484 replica-hours instead of 2,300.",
+			"The last 2 days\n", "77 % fewer bad minutes", "410 instead of 1,780 with the autoscalers alone."}},
+		{"in Shadow", sum(0, 0, 0), sum(1, 10, 40), []string{"75 % fewer bad minutes", "The last 2 days, if the mode had been Auto", "20 instead of 80 with the autoscalers alone."}},
+		{"worse", sum(1, 40, 10), sum(0, 0, 0), []string{"60 more bad minutes", "80 instead of 20 with the autoscalers alone."}},
 		{"nothing to avoid", sum(1, 0, 0), sum(0, 0, 0), []string{"No bad minute"}},
-		{"nothing known", sum(0, 0, 0), sum(0, 0, 0), []string{"Nothing to judge yet"}},
+		{"nothing known", sum(0, 0, 0), sum(0, 0, 0), []string{"No results yet"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newWorld(t, setup{})
@@ -644,7 +641,7 @@ func TestStory(t *testing.T) {
 	}
 }
 
-// Advice is plain, it stands above the control that follows it, and its command can be copied.
+// Advice is plain, one click and Save follow it, and its command can be copied.
 func TestAdvice(t *testing.T) {
 	choice := schemas.Choice{
 		Days: 7, Alone: schemas.Outcome{Target: .7, Short: 155, Hours: 100},
@@ -659,7 +656,7 @@ func TestAdvice(t *testing.T) {
 	for _, l := range []look{desk, {width: 390, height: 800, dark: true}} {
 		p := newTab(t, l)
 		p.open(w.url + "#/components/" + search.String())
-		p.sees("a target CPU utilization of 80 % instead of 70 %")
+		p.sees(choice.Advice(""))
 		p.settled()
 		p.fits()
 		p.shoot(fmt.Sprint("advice-", l.width))
@@ -667,9 +664,9 @@ func TestAdvice(t *testing.T) {
 		if p.eval(`document.body.innerText`, &text); strings.Contains(text, "kubectl") || strings.Contains(text, "quantile") {
 			t.Errorf("the page speaks of kubectl or quantiles:\n%s", text)
 		}
-		p.click("button", "Set this target")
-		p.sees("choose “Self-scaling does” right below")
-		p.click("summary", "Or set it yourself")
+		p.click("button", "Let self-scaling tune this HPA")
+		p.until("the dialog has chosen to apply it", `document.querySelector('dialog [name=tuning]')?.value === 'apply'`)
+		p.click("summary", "Or change the HPA yourself")
 		p.until("the whole command can be seen", `document.querySelector('.command').getBoundingClientRect().height > 0`)
 		p.eval(`(() => { const c = document.querySelector('.command'); return c.scrollWidth > c.clientWidth ? 'it does not fit' : c.textContent; })()`, &text)
 		if text != command {
@@ -678,6 +675,11 @@ func TestAdvice(t *testing.T) {
 		p.accessible()
 		p.fits()
 		p.shoot(fmt.Sprint("advice-settings-", l.width))
+		p.click("dialog button", "Save")
+		p.until("the dialog is closed", `!document.querySelector('dialog')`)
+		if got := w.services.settings(search); got.Tuning == nil || *got.Tuning != "apply" || got.CPUUtilization != nil {
+			t.Errorf("the settings are %+v, want tuning: apply and no CPU target", got)
+		}
 		p.silent()
 	}
 }

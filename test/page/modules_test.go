@@ -78,7 +78,10 @@ func TestWords(t *testing.T) {
 		{"a reason that the page does not know", `w.reason('NewIdea').title`, "New Idea"},
 		{"a floor that moved", `w.planned({time: '2026-07-03T18:00:00Z', minReplicas: 5, moves: [{from: '2026-07-03T18:00:00Z', minReplicas: 2}, {from: '2026-07-03T18:20:00Z', minReplicas: 1}]})`, "2–5"},
 		{"an announced floor", `w.nextFloor({name: 'Sale', minReplicas: 20, start: '2026-07-03T18:00:00Z', end: '2026-07-03T23:00:00Z'}, 'utc')`, "at least 20 replicas, Fri 3 Jul 18:00 to 23:00"},
-		{"an announced multiple", `w.nextFloor({name: 'Sale', times: 3, start: '2026-07-03T18:00:00Z', end: '2026-07-03T23:00:00Z'}, 'utc')`, "at least 3 times the usual, Fri 3 Jul 18:00 to 23:00"},
+		{"an announced multiple", `w.nextFloor({name: 'Sale', times: 3, start: '2026-07-03T18:00:00Z', end: '2026-07-03T23:00:00Z'}, 'utc')`, "at least 3 times the forecast, Fri 3 Jul 18:00 to 23:00"},
+		{"Auto says that it tunes the HPA too", `w.confirmAuto([{policy: {tuning: 'apply'}}], true).some(p => p.includes('CPU target'))`, true},
+		{"but not by default", `w.confirmAuto([{policy: {}}], true).some(p => p.includes('CPU target'))`, false},
+		{"KEDA has another field", `w.holder({mode: 'Auto', autoscaler: 'ScaledObject/web'}).includes('minReplicaCount that ScaledObject web has')`, true},
 		{"a first floor", `w.planned({minReplicas: 5})`, "5"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -138,23 +141,23 @@ func TestExplanation(t *testing.T) {
 		got = append(got, short{s.Kind, s.Title, number(s.Before), number(s.Replicas), s.Decisive})
 	}
 	want := []short{
-		{"window", "What must be served", 0, 0, false},
+		{"window", "Time to cover", 0, 0, false},
 		{"demand", "CPU, mean usage", 0, 6, false},
 		{"demand", "CPU, peak usage", 0, 10, true},
-		{"largest", "The largest counts", 0, 10, false},
-		{"clamp", "Your maxReplicas", 10, 8, false},
-		{"clamp", "Largest rise at once", 8, 6, false},
-		{"outcome", "Rise planned", 0, 6, false},
+		{"largest", "The highest number counts", 0, 10, false},
+		{"clamp", "Limited by maxReplicas", 10, 8, false},
+		{"clamp", "Limited by maxStep", 8, 6, false},
+		{"outcome", "Floor raised", 0, 6, false},
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("steps:\n%v, want\n%v", got, want)
 	}
 	for i, text := range map[int]string{
-		0: "Everything between 10:00 and 10:17: until the next decision, and as long as a pod started then needs to be Ready.",
-		1: "At its highest, around 10:00, it is expected to reach 1 core. One pod requests 250m, and 70 % of it should be used, as HPA web wants.",
-		2: "At its highest, around 10:15, it stays below 2.4 cores in 80 of 100 cases. Only the time until 10:17 counts. One pod requests 250m, and all of it may be used.",
+		0: "The floor covers 10:00 to 10:17: the time until the next run, plus the time that a new pod needs to become Ready.",
+		1: "The forecast is highest around 10:00, when usage is expected to reach 1 core. Each pod requests 250m, and should use 70 % of it, as set in HPA web.",
+		2: "The forecast is highest around 10:15, when usage stays below 2.4 cores with a probability of 80 %. Only the time until 10:17 counts. Each pod requests 250m, and may use all of it.",
 		5: "Because the floor may rise by 2 at once.",
-		6: "A floor of 6 replicas was written to the cluster. It holds until 10:32, when it expires unless renewed.",
+		6: "A floor of 6 replicas was written to the autoscaler. It expires at 10:32 unless a run renews it.",
 	} {
 		if steps[i].Text != text {
 			t.Errorf("step %d says %q, want %q", i, steps[i].Text, text)

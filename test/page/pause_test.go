@@ -28,10 +28,10 @@ func TestPause(t *testing.T) {
 		verb, what, then string
 		one, all         bool
 	}{
-		{"Pause", "service", "Resume service", true, false},
-		{"Pause", "all", "All services are paused.", true, true},
-		{"Resume", "all", "Resume service", true, false},
-		{"Resume", "service", "Pause service", false, false},
+		{"Pause", "group", "Resume group", true, false},
+		{"Pause", "all", "All workloads are paused.", true, true},
+		{"Resume", "all", "Resume group", true, false},
+		{"Resume", "group", "Pause group", false, false},
 	} {
 		p.click("button", step.verb+" "+step.what)
 		p.click("dialog button", step.verb)

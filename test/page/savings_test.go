@@ -33,15 +33,15 @@ func TestSavings(t *testing.T) {
 	w := newWorld(t, setup{empty: true})
 	p := newTab(t, desk)
 	p.open(w.url + "#/savings")
-	p.sees("No day in mode Auto is known yet")
+	p.sees("No results for mode Auto in this period")
 	w.saved(4)
 	p.click("button", "7 days")
-	for _, text := range []string{"280 fewer", "56 instead of 336", "56 extra cost", "280 more", "2.80 extra cost", "42 saved"} {
+	for _, text := range []string{"280 fewer", "56 instead of 336", "56 more", "280 more", "2.80 more", "42 fewer"} {
 		p.sees(text)
 	}
 	p.click("button", "Namespaces")
 	p.click("a", "team-0")
-	p.until("only its services count", `document.querySelector('.tiles').textContent.includes('84 saved') && document.querySelector('.list').textContent.includes('service-2')`)
+	p.until("only its services count", `document.querySelector('.tiles').textContent.includes('84 fewer') && document.querySelector('.list').textContent.includes('service-2')`)
 
 	p.eval(`(URL.createObjectURL = blob => { window.file = blob; return ''; }, HTMLAnchorElement.prototype.click = () => {}, 0)`, nil)
 	p.click("button", "Download CSV")
@@ -60,6 +60,6 @@ func BenchmarkSavings(b *testing.B) {
 	p := newTab(b, desk)
 	for b.Loop() {
 		p.open(w.url + "#/savings?days=90")
-		p.until("it is drawn", `document.querySelector('.plot canvas') && /on 90 known days[^]*of 1,000/.test(document.body.innerText)`)
+		p.until("it is drawn", `document.querySelector('.plot canvas') && /on 90 days with data[^]*of 1,000/.test(document.body.innerText)`)
 	}
 }

@@ -4,6 +4,7 @@ package page
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -17,15 +18,22 @@ import (
 // views are the page's views with what says that one is there.
 var views = []struct{ name, hash, ready string }{
 	{"components", "#/", `document.querySelectorAll('.list.components tr.row a').length >= 14 && (innerWidth < 1080 || document.querySelector('.spark path')) && (innerWidth > 760 || document.querySelector('.spark-place').offsetHeight) && document.querySelector('.story section')`},
+	{"ready-for-auto", "#/components?show=promotion", `document.querySelectorAll('.fault').length === 3 && /Yes\. In the 7 days[^]*No\. Floors would not[^]*Unknown\./.test(document.body.innerText)`},
+	{"attention", "#/components?show=attention", `document.body.innerText.includes('What is wrong') && document.body.innerText.includes('no CPU request')`},
+	{"group", "#/components?service=shop/catalogue&sort=saved", `document.querySelector('.service-line .modes') && document.querySelectorAll('tr.row').length === 2`},
+	{"shadow", "#/components/shop/catalogue/images", `document.querySelectorAll('.plot canvas').length === 2 && document.body.innerText.includes('Ready for mode Auto.')`},
 	{"component", "#/components/shop/checkout/api", `document.querySelectorAll('.plot canvas').length === 2 && document.querySelector('.explanation .clamp, .explanation .unlimited')`},
 	{"savings", "#/savings", `document.querySelector('.plot canvas') && document.querySelector('.list.savings a')`},
 	{"decisions", "#/decisions", `document.querySelectorAll('.list.decisions a').length > 50`},
 	{"runs", "#/runs", `document.querySelector('.list.runs a')`},
 	{"run", "#/runs/infer-1", `document.querySelector('.list.steps') && document.body.innerText.includes('Succeeded')`},
 	{"accuracy", "#/accuracy", `document.querySelector('.plot canvas') && document.querySelector('.list.accuracy a')`},
-	{"settings", "#/components/shop/checkout/api?edit=yes", `[...document.querySelectorAll('dialog button')].some(b => b.textContent === 'Announce a floor') && document.querySelectorAll('.plot canvas').length === 2`},
+	{"settings", "#/components/shop/checkout/api?edit=yes", `[...document.querySelectorAll('dialog button')].some(b => b.textContent === 'Schedule a floor') && document.querySelectorAll('.plot canvas').length === 2`},
 	{"not-found", "#/nowhere", `document.querySelector('.missing')`},
 }
+
+// unfolded are the details that are opened in some views, so that they are checked too.
+var unfolded = map[string]string{"component": ".floor details", "accuracy": ".models details"}
 
 // Every view, in both colours and both widths: nothing in the console, nothing
 // serious for axe-core, and nothing wider than the window.
@@ -55,8 +63,12 @@ func TestViews(t *testing.T) {
 				p.goTo(v.hash)
 				p.until("the view is drawn", v.ready)
 				p.settled()
+				if selector := unfolded[v.name]; selector != "" {
+					p.eval(fmt.Sprintf(`document.querySelector(%q).open = true`, selector), nil)
+				}
 				p.accessible()
 				p.fits()
+				p.uncut()
 				p.shoot(v.name + "-" + l.name)
 			}
 			p.silent()
@@ -89,19 +101,19 @@ func TestStates(t *testing.T) {
 		hash  string
 		says  []string
 	}{
-		{"no components", setup{empty: true}, nil, "#/", []string{"No components yet", "It starts in Shadow"}},
+		{"no components", setup{empty: true}, nil, "#/", []string{"No workloads yet", "it starts in mode Shadow"}},
 		{"no decisions", setup{empty: true}, nil, "#/decisions", []string{"No decisions"}},
 		{"no runs", setup{empty: true}, nil, "#/runs", []string{"No runs yet"}},
 		{"nothing to compare", setup{empty: true}, nil, "#/accuracy", []string{"Nothing to compare yet", "No training yet"}},
-		{"no such component", setup{}, nil, "#/components/shop/checkout/nobody", []string{"There is no component shop/checkout/nobody"}},
-		{"no such run", setup{}, nil, "#/runs/nothing", []string{"There is no run nothing", "Go to the runs"}},
-		{"a component without requests", setup{}, nil, "#/components/shop/mail/sender", []string{"No requests", "Set requests to get a floor."}},
+		{"no such component", setup{}, nil, "#/components/shop/checkout/nobody", []string{"There is no workload shop/checkout/nobody"}},
+		{"no such run", setup{}, nil, "#/runs/nothing", []string{"There is no run nothing", "Go to the list of runs"}},
+		{"a component without requests", setup{}, nil, "#/components/shop/mail/sender", []string{"No CPU request", "Set resources.requests on the containers."}},
 		{"a component that is off", setup{}, nil, "#/components/payments/ledger/reader", []string{"The mode is Off"}},
 		{"the server fails", setup{}, fails("/v1/components", 500, "samples head 12: manifest must have 3 files, but has 2"), "#/",
-			[]string{"The components could not be read", "manifest must have 3 files, but has 2", "Try again"}},
+			[]string{"The workloads could not be loaded", "manifest must have 3 files, but has 2", "Try again"}},
 		{"no forecast", setup{}, fails("/v1/forecasts", 404, "there is none"), "#/components/shop/checkout/api", []string{"There is no forecast of CPU yet."}},
-		{"accuracy as it came", setup{}, realised, "#/accuracy", []string{"held against what then really happened", "50 % closer", "of 1 series", "series, Thu 21 Oct"}},
-		{"no right", setup{}, fails("/v1/models", 403, "reader must have the right to get models"), "#/accuracy", []string{"You may not see this", "reader must have the right to get models"}},
+		{"accuracy as it came", setup{}, realised, "#/accuracy", []string{"with the usage that was then measured", "50 % less error than the baseline", "of 1 series", "series, Thu 21 Oct"}},
+		{"no right", setup{}, fails("/v1/models", 403, "reader must have the right to get models"), "#/accuracy", []string{"You do not have permission to see this", "reader must have the right to get models"}},
 		{"a proxy's own error", setup{}, func(w http.ResponseWriter, r *http.Request) bool {
 			if !strings.HasPrefix(r.URL.Path, "/v1/runs") {
 				return false
@@ -109,7 +121,7 @@ func TestStates(t *testing.T) {
 			w.WriteHeader(http.StatusBadGateway)
 			_, _ = w.Write([]byte("<html><body>bad gateway</body></html>"))
 			return true
-		}, "#/runs", []string{"The runs could not be read", "502 Bad Gateway"}},
+		}, "#/runs", []string{"The runs could not be loaded", "502 Bad Gateway"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newWorld(t, tt.setup)

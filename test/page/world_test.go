@@ -225,6 +225,14 @@ func (s *services) settings(id schemas.ComponentID) wire.Settings {
 	return s.policies[[2]string{id.Namespace, id.Service}].Components[id.Component]
 }
 
+// promotions are the controller's verdicts on two of the three components in mode Shadow, at their usual length.
+var promotions = map[string]*wire.Promotion{
+	"images": {Ready: true, Message: "In the 7 days up to 2021-10-21, floors would have had 12 bad minutes instead of 151, with 1310 replica-hours instead of 1204. " +
+		"That is worth the cost at the protection balanced, and within the budget of 50 %."},
+	"queue-consumer-with-a-long-name": {Message: "Floors would not have been worth their cost at the protection balanced. " +
+		"In the 7 days up to 2021-10-21, floors would have had 3 bad minutes instead of 4, with 1310 replica-hours instead of 1204."},
+}
+
 func (s *services) Components(context.Context) ([]wire.Component, error) {
 	o := operators{s.cluster, s.mode}
 	var out []wire.Component
@@ -238,6 +246,7 @@ func (s *services) Components(context.Context) ([]wire.Component, error) {
 			Autoscaler:      "HorizontalPodAutoscaler/" + target.Name,
 			CurrentReplicas: &target.CurrentReplicas,
 			Requests:        map[string]float64{},
+			Promotion:       promotions[id.Component],
 			Paused:          s.AllPaused() || s.paused(id.Namespace, id.Service),
 		}
 		for r, q := range w.Requests {

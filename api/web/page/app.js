@@ -19,7 +19,7 @@ import {Accuracy} from './views/accuracy.js';
 import {Savings} from './views/savings.js';
 import {SignIn, SignOut} from './views/signin.js';
 
-const tabs = [['components', 'Components'], ['events', 'Events'], ['savings', 'Savings'], ['decisions', 'Decisions'], ['runs', 'Runs'], ['accuracy', 'Accuracy']];
+const tabs = [['components', 'Workloads'], ['events', 'Events'], ['savings', 'Savings'], ['decisions', 'Decisions'], ['runs', 'Runs'], ['accuracy', 'Accuracy']];
 
 function route() {
   const {segments: [view = '', ...rest]} = address.read();
@@ -32,7 +32,7 @@ function route() {
   if (view === 'runs' && rest.length === 0) return {tab: view, view: html`<${Runs} />`};
   if (view === 'runs' && rest.length === 1) return {tab: view, view: html`<${Run} key=${rest[0]} id=${rest[0]} />`};
   if (view === 'accuracy' && rest.length === 0) return {tab: view, view: html`<${Accuracy} />`};
-  return {tab: '', view: html`<${Missing} title="There is nothing at this address" />`};
+  return {tab: '', view: html`<${Missing} title="This page does not exist" />`};
 }
 
 function App() {
@@ -61,12 +61,12 @@ function App() {
   return html`
     <a class="skip" href="#main" onClick=${e => { e.preventDefault(); document.querySelector('main').focus(); }}>Skip to the content</a>
     <${Header} tab=${tab} status=${status.data} changed=${status.refresh} />
-    ${status.data?.paused && html`<div class="banner warn" role="status"><b>All services are paused.</b> Your HPAs work alone, whatever the modes are.</div>`}
+    ${status.data?.paused && html`<div class="banner warn" role="status"><b>All workloads are paused.</b> Your autoscalers work alone with their original settings, even in mode Auto, until you resume.</div>`}
     <${Banners} status=${status} />
     ${status.data?.simulated && html`<${Simulation} status=${status.data} changed=${status.refresh} />`}
     <main tabindex="-1" id="main">${denied ? html`<${SignIn} retry=${status.refresh} login=${status.error.login} again=${status.data?.signedIn} />`
       : status.loading ? html`<${Loading} rows=${8} />` : view}</main>
-    <footer><span>self-scaling ${status.data?.version ?? ''}</span><a href=${client.link('api-export')}>API description</a></footer>
+    <footer><span>self-scaling ${status.data?.version ?? ''}</span><a href=${client.link('api-export')}>REST API (OpenAPI)</a></footer>
     <${Toasts} />`;
 }
 
@@ -75,8 +75,8 @@ function Header({tab, status, changed}) {
     <a class="brand" href="#/components"><${Mark} /><span>self-scaling</span></a>
     <nav aria-label="Main">${tabs.filter(([id]) => (id !== 'runs' || !status?.namespaces) && (id !== 'events' || status?.scalingEvents)).map(([id, name]) => html`<a key=${id} href=${`#/${id}`} aria-current=${tab === id ? 'page' : undefined}>${name}</a>`)}</nav>
     <div class="status">
-      ${status?.namespaces && html`<${Badge} title=${`You see only ${status.namespaces.join(', ')}`}>${format.count(status.namespaces.length, 'namespace')}<//>`}
-      ${status && !status.write && !status.writeNamespaces && html`<${Badge} title="You may look, but not change anything">Read only<//>`}
+      ${status?.namespaces && html`<${Badge} title=${`Your RBAC permissions cover only these namespaces: ${status.namespaces.join(', ')}`}>${format.count(status.namespaces.length, 'namespace')}<//>`}
+      ${status && !status.write && !status.writeNamespaces && html`<${Badge} title="Your RBAC permissions let you read, but not change anything.">Read only<//>`}
       <${Pause} paused=${status?.paused} changed=${changed} />
       <${Freshness} status=${status} />
       <${Clock} status=${status} />
@@ -96,7 +96,8 @@ function Clock({status}) {
 }
 
 // speeds are how fast a simulation can run, in simulated seconds a second.
-const speeds = [{value: 60, label: '1 min/s'}, {value: 300, label: '5 min/s'}, {value: 900, label: '15 min/s'}];
+const speeds = [{value: 60, label: '1 min/s'}, {value: 300, label: '5 min/s'}, {value: 900, label: '15 min/s'}]
+  .map(s => ({...s, title: `Simulate ${format.count(s.value / 60, 'minute')} in each second`}));
 
 // Simulation says that nothing of this is real, and lets time stand still.
 function Simulation({status, changed}) {
@@ -105,10 +106,10 @@ function Simulation({status, changed}) {
   const run = speed => client.change('PATCH', 'clock', {speed}).then(changed).catch(e => toast(e.message, 'bad'));
   const paused = status.speed === 0;
   const options = speeds.some(s => s.value === before.current) ? speeds : [...speeds, {value: before.current, label: `×${before.current}`}];
-  return html`<section class="simulation" aria-label="Demonstration">
-    <p><b>Demonstration:</b> a simulated cluster with the recorded usage of real workloads. Try anything: nothing can break.</p>
-    <div><button type="button" class=${paused ? 'primary' : ''} onClick=${() => run(paused ? before.current : 0)}>${paused ? 'Resume' : 'Pause'}</button>
-      <${Choice} small label="Speed" value=${paused ? null : status.speed} onChoose=${run} options=${options} /></div>
+  return html`<section class="simulation" aria-label="Demo">
+    <p><b>Demo:</b> a simulated cluster with the recorded usage of real workloads. You can change anything.</p>
+    <div><button type="button" class=${paused ? 'primary' : ''} onClick=${() => run(paused ? before.current : 0)}>${paused ? 'Start the clock' : 'Stop the clock'}</button>
+      <${Choice} small label="Speed of the simulation" value=${paused ? null : status.speed} onChoose=${run} options=${options} /></div>
   </section>`;
 }
 
@@ -124,8 +125,8 @@ function Freshness({status}) {
     {name: 'Training', at: status.freshness.model, limit: 30 * 3600e3},
   ].map(a => ({...a, at: format.instant(a.at)})).map(a => ({...a, old: a.at !== null && now - a.at > a.limit}));
   const a = ages.find(x => x.old) ?? ages[0];
-  const age = x => `${x.name} ${x.at === null ? 'never' : format.ago(x.at, now)}`;
-  return html`<span class="fresh"><${Badge} look=${a.at === null ? 'quiet' : a.old ? 'warn' : 'good'} title=${ages.map(age).join(', ')}>${age(a)}<//>
+  const age = x => (x.at === null ? `No ${x.name.toLowerCase()} yet` : `${x.name} ${format.ago(x.at, now)}`);
+  return html`<span class="fresh"><${Badge} look=${a.at === null ? 'quiet' : a.old ? 'warn' : 'good'} title=${`The age of the newest usage data, forecast and training data:\n${ages.map(age).join('\n')}`}>${age(a)}<//>
     ${status.freshness.shippedModel && html`<${Badge} title="All floors come from the pretrained networks that ship with self-scaling. None uses weights that were trained on your usage.">Pretrained<//>`}</span>`;
 }
 
@@ -148,10 +149,10 @@ function Settings({status}) {
   }, []);
   return html`<details class="menu" ref=${menu}><summary aria-label="Settings"><svg viewBox="0 0 20 20" width="18" height="18" aria-hidden="true"><path class="stroke" d="M3 6h8M15 6h2M3 14h2M9 14h8" /><circle class="stroke" cx="13" cy="6" r="2" /><circle class="stroke" cx="7" cy="14" r="2" /></svg></summary>
     <div class="menu-body">
-      <p class="menu-title">Colours</p>
-      <${Choice} small label="Colours" value=${theme} onChoose=${v => settings.set({theme: v})} options=${[{value: 'system', label: 'System'}, {value: 'light', label: 'Light'}, {value: 'dark', label: 'Dark'}]} />
-      <p class="menu-title">Times in</p>
-      <${Choice} small label="Times in" value=${zone} onChoose=${v => settings.set({zone: v})} options=${[{value: 'local', label: `Local (${format.zoneName('local')})`}, {value: 'utc', label: 'UTC'}]} />
+      <p class="menu-title">Theme</p>
+      <${Choice} small label="Theme" value=${theme} onChoose=${v => settings.set({theme: v})} options=${[{value: 'system', label: 'System'}, {value: 'light', label: 'Light'}, {value: 'dark', label: 'Dark'}]} />
+      <p class="menu-title">Time zone</p>
+      <${Choice} small label="Time zone" value=${zone} onChoose=${v => settings.set({zone: v})} options=${[{value: 'local', label: `Local (${format.zoneName('local')})`}, {value: 'utc', label: 'UTC'}]} />
       <${SignOut} status=${status} />
     </div>
   </details>`;
@@ -161,11 +162,11 @@ function Banners({status}) {
   const server = useServer();
   const {zone} = settings.useSettings();
   if (!server.reachable) {
-    return html`<div class="banner bad" role="alert"><b>The API does not answer.</b> What you see may be old. It is asked again every few seconds. Floors that are set hold until they expire; your HPAs go on by themselves.</div>`;
+    return html`<div class="banner bad" role="alert"><b>The API does not answer.</b> This page shows the last data that it received, and retries every few seconds. Your autoscalers still scale. Check the pods of self-scaling, and any port-forward that you use.</div>`;
   }
   const store = status.data?.store;
   if (store && !store.ok) {
-    return html`<div class="banner warn" role="alert"><b>The store cannot be read${store.since ? ` since ${format.clock(format.instant(store.since), zone)}` : ''}.</b> What you see was read before that. Floors that are set hold until they expire; your HPAs go on by themselves.${store.message ? html` <span class="detail-text">${store.message.split('\n', 1)[0]}</span>` : ''}</div>`;
+    return html`<div class="banner warn" role="alert"><b>The store (S3 bucket or volume) has been unreachable${store.since ? ` since ${format.clock(format.instant(store.since), zone)}` : ''}.</b> This page shows the data that was read last. Existing floors stay until they expire, and your autoscalers still scale.${store.message ? html` <span class="detail-text">${store.message.split('\n', 1)[0]}</span>` : ''}</div>`;
   }
   return null;
 }

@@ -63,7 +63,7 @@ async function send(path, init) {
   } catch (e) {
     if (e.name === 'AbortError') throw e;
     listeners.forEach(f => f(null));
-    throw new Problem(0, 'The API does not answer', 'The API does not answer. It is asked again every few seconds.');
+    throw new Problem(0, 'The API does not answer', 'The API does not answer. This page retries every few seconds.');
   }
   listeners.forEach(f => f(answer));
   return answer;

@@ -12,7 +12,7 @@ import {useSettings} from './settings.js';
 // ReasonBadge is a decision's reason in two words.
 export function ReasonBadge({code}) {
   const r = words.reason(code);
-  return html`<${Badge} look=${r.look} title=${r.text}>${r.title}<//>`;
+  return html`<${Badge} look=${r.look} title=${`${code}: ${r.text}`}>${r.title}<//>`;
 }
 
 // Why explains the decision of a component at an instant, which it asks for.
@@ -24,7 +24,7 @@ export function Why({id, time}) {
     return body.items[0] ?? null;
   }, {every: 0});
   return html`<${Loaded} query=${query} what="The decision" rows=${4}>${d => (d ? html`<${Explanation} decision=${d} />`
-    : html`<${Empty} title="This decision is no longer kept">The store keeps the newest ones.<//>`)}<//>`;
+    : html`<${Empty} title="This decision is no longer stored">The retention cleanup removes old decisions.<//>`)}<//>`;
 }
 
 // Explanation ends in the present floor if it is given the component.
@@ -45,12 +45,13 @@ export function Explanation({decision, c}) {
       ${decision.model && html`<div class="fact"><dt>Model</dt><dd><code title=${decision.model}>${decision.model.slice(0, 12)}</code></dd></div>`}
       ${decision.run && !limited && html`<div class="fact"><dt>Run</dt><dd><a href=${`#/runs/${encodeURIComponent(decision.run)}`}>${decision.run}</a></dd></div>`}
     </dl>
-    ${decision.message && html`<details class="as-table"><summary>As it is recorded</summary><p>${decision.message}</p></details>`}
+    ${decision.message && html`<details class="as-table"><summary>Show the recorded message</summary><p>${decision.message}</p></details>`}
   </div>`;
 }
 
 function number(s) {
-  if (s.kind === 'clamp') return html`<span class="was">${s.before}</span><span class="hidden"> becomes </span><span aria-hidden="true"> → </span><b>${s.replicas}</b>`;
   if (s.replicas === undefined) return null;
-  return html`<b>${s.replicas}</b><span class="hidden"> ${s.replicas === 1 ? 'replica' : 'replicas'}</span>`;
+  const unit = html`<span class="sub">${s.replicas === 1 ? 'replica' : 'replicas'}</span>`;
+  if (s.kind === 'clamp') return html`<span class="was">${s.before}</span><span class="hidden"> becomes </span><span aria-hidden="true"> → </span><b>${s.replicas}</b>${unit}`;
+  return html`<b>${s.replicas}</b>${unit}`;
 }

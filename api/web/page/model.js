@@ -30,7 +30,6 @@ export function component(raw) {
     fixed: !raw.policyVersion,
     decision,
     floor,
-    nextRise: raw.nextRise?.to > floor ? raw.nextRise : undefined,
     hindrance: hindrance(raw.target),
     raised: above && applied,
     would: above && raw.policy.mode === 'Shadow',
@@ -63,8 +62,8 @@ function shares(policy) {
 // it can.
 function hindrance(target) {
   if (!target) return '';
-  if (target.conflict) return `It is left alone: ${target.conflict}.`.replace(/\.\.$/, '.');
-  if (!target.scalable) return `${target.kind ?? 'Its target'} ${target.name ?? ''} cannot be scaled${target.message ? `: ${target.message}` : ''}.`.replace(/\.\.$/, '.');
+  if (target.conflict) return `This workload gets no floor: ${target.conflict}.`.replace(/\.\.$/, '.');
+  if (!target.scalable) return `${target.kind ?? 'The workload'} ${target.name ?? ''} cannot be scaled${target.message ? `: ${target.message}` : ''}.`.replace(/\.\.$/, '.');
   return '';
 }
 

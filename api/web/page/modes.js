@@ -55,20 +55,20 @@ function Confirm({mode, affected, many, apply, name, close}) {
   const raised = affected.filter(c => c.mode === 'Auto' && c.raised);
   return html`<${Dialog} title=${`Switch ${name} to ${mode}?`} confirm=${`Switch to ${mode}`} busy=${busy} error=${error} onConfirm=${confirm} onCancel=${close}>
     ${mode === 'Auto' ? html`
-      ${!many && affected[0].hindrance && html`<p class="note warn">${affected[0].hindrance} Nothing is written while that is so.</p>`}
+      ${!many && affected[0].hindrance && html`<p class="note warn">${affected[0].hindrance} Until that changes, mode Auto has no effect.</p>`}
       <ul>${words.confirmAuto(affected, many).map(p => html`<li key=${p}>${p}</li>`)}</ul>
-      ${!many && shadows.length === 1 && html`<p class="note">By the newest decision the floor ${affected[0].mode === 'Shadow' ? 'would be' : 'was'} <b>${shadows[0].decision.minReplicas}</b>; your minReplicas is ${affected[0].policy.minReplicas}.</p>`}
-      ${many && html`<p class="note">${count(affected.length, 'component')} will change: ${affected.map(c => c.id.component).join(', ')}.</p>`}`
+      ${!many && shadows.length === 1 && html`<p class="note">In the latest decision, the floor ${affected[0].mode === 'Shadow' ? 'would be' : 'was'} <b>${count(shadows[0].decision.minReplicas, 'replica')}</b>. Your own minReplicas is ${affected[0].policy.minReplicas}.</p>`}
+      ${many && html`<p class="note">${count(affected.length, 'workload')} will change: ${affected.map(c => c.id.component).join(', ')}.</p>`}`
     : html`
-      <p>${mode === 'Off' ? 'Forecasts and decisions end.' : 'Forecasts and decisions go on, but nothing is written any more.'}
-        ${' '}Your own minReplicas comes back, and your HPA works alone.</p>
-      ${raised.length > 0 && html`<p class="note warn">${raised.map(c => `The floor of ${c.key} is ${c.floor} now and goes back to ${c.policy.minReplicas}.`).join(' ')} Pods may be removed if usage allows it.</p>`}`}
+      <p>${mode === 'Off' ? 'self-scaling stops computing floors.' : 'self-scaling still computes and shows floors, but no longer writes them.'}
+        ${' '}The original settings of your autoscaler are restored, and it works alone.</p>
+      ${raised.length > 0 && html`<p class="note warn">${raised.map(c => `The floor of ${c.key} is ${count(c.floor, 'replica')} now, and returns to ${c.policy.minReplicas}.`).join(' ')} The autoscaler may then remove pods.</p>`}`}
   <//>`;
 }
 
 async function applyComponent(c, mode) {
   await patch(`policies/${model.path(c.id)}`, mode, c.policyVersion, c.key);
-  toast(`${c.key} is ${mode} now.`);
+  toast(`${c.key} is now in mode ${mode}.`);
 }
 
 // applyService sets the service's mode, which new components will have too, and
@@ -82,14 +82,14 @@ async function applyService(id, mode, name) {
     const own = `policies/${model.path({...id, component})}`;
     await patch(own, null, (await client.get(own)).etag, component);
   }
-  toast(`All of ${name} is ${mode} now.`);
+  toast(`All workloads of ${name} are now in mode ${mode}.`);
 }
 
 async function patch(path, mode, etag, name) {
   try {
     await client.change('PATCH', path, {mode}, {etag});
   } catch (e) {
-    if (e.status === 412) e.message = `Somebody else has changed ${name} in the meantime. Look again before you switch it.`;
+    if (e.status === 412) e.message = `Somebody else has changed ${name} in the meantime. Check its current mode before you switch it.`;
     throw e;
   }
 }

@@ -13,7 +13,7 @@ export function Pause({id, paused, changed}) {
   const write = useWrite(id?.namespace);
   const [asked, ask] = useState(null);
   if (!write || server.paused === undefined || (id && server.paused)) return null;
-  const name = id ? `service ${id.service}` : 'all services';
+  const name = id ? `all workloads of group ${id.service}` : 'all workloads';
   // What the dialog has asked holds, also if somebody else is faster.
   const verb = asked?.verb ?? (paused ? 'Resume' : 'Pause');
   const confirm = async () => {
@@ -27,9 +27,9 @@ export function Pause({id, paused, changed}) {
       ask({verb, error});
     }
   };
-  return html`<button type="button" onClick=${() => ask({verb})}>${verb} ${id ? 'service' : 'all'}</button>
+  return html`<button type="button" onClick=${() => ask({verb})}>${verb} ${id ? 'group' : 'all'}</button>
     ${asked && html`<${Dialog} title=${`${verb} ${name}?`} confirm=${verb} busy=${asked.busy} error=${asked.error} onConfirm=${confirm} onCancel=${() => ask(null)}>
-      <p>${verb === 'Pause' ? 'Your own minReplicas, target and window come back within seconds, whatever the mode is. Pods may be removed if usage allows it. All settings stay.'
-        : 'The modes count again. Components in mode Auto get their floors with the next decision.'}</p>
+      <p>${verb === 'Pause' ? 'Within seconds, your autoscalers get their original minReplicas, CPU target and scale-down stabilization window back, and may then remove pods. Modes and other settings stay as they are. The pause lasts until you resume.'
+        : 'Workloads in mode Auto get floors again with the next run.'}</p>
     <//>`}`;
 }

@@ -43,7 +43,7 @@ export function Empty({title, children}) {
 
 // Failure says what went wrong in place of what should be here.
 export function Failure({error, retry, what}) {
-  const title = error.status === 403 ? 'You may not see this' : error.status === 404 ? 'Not found' : `${what} could not be read`;
+  const title = error.status === 403 ? 'You do not have permission to see this' : error.status === 404 ? 'Not found' : `${what} could not be loaded`;
   return html`<div class="failure" role="alert">
     <p class="empty-title">${title}</p>
     <p>${error.message}</p>
@@ -53,13 +53,13 @@ export function Failure({error, retry, what}) {
 
 // Missing stands in place of a view that does not exist, and says so once.
 export function Missing({title, to = 'components', children}) {
-  return html`<div class="missing"><${Heading}>${title}<//><p>${children} <a href=${`#/${to}`}>Go to the ${to}</a></p></div>`;
+  return html`<div class="missing"><${Heading}>${title}<//><p>${children} <a href=${`#/${to}`}>Go to the list of ${to === 'components' ? 'workloads' : to}</a></p></div>`;
 }
 
 // Outdated marks data that is still shown though newer data failed to come.
 export function Outdated({error}) {
   if (!error || error.status === 0) return null; // a banner already says that the API is away
-  return html`<p class="outdated" role="status">This could not be refreshed: ${error.message}</p>`;
+  return html`<p class="outdated" role="status">This data may be out of date, because it could not be refreshed: ${error.message}</p>`;
 }
 
 // Loaded shows a query: bones, the failure, or what children make of the data.

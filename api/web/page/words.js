@@ -8,35 +8,35 @@ import {settings} from './policy.js';
 // and how it should look: "good" acts on a forecast, "quiet" is as wanted,
 // "warn" and "bad" want somebody's attention.
 const reasons = {
-  FloorRaised: {title: 'Rise planned', look: 'good', text: 'The forecast asks for more replicas than were planned before.'},
-  FloorLowered: {title: 'Fall planned', look: 'good', text: 'The forecast asks for fewer replicas than were planned before.'},
-  FloorKept: {title: 'No change', look: 'good', text: 'The forecast asks for what was planned before.'},
-  FloorAnnounced: {title: 'Floor announced', look: 'good', text: 'There is no forecast to act on, but somebody has announced a floor for this time.'},
-  FloorReleased: {title: 'Floor released', look: 'quiet', text: 'There is no forecast to act on: your own minReplicas holds.'},
-  NoRoom: {title: 'No room', look: 'warn', text: 'The cluster, a quota of the namespace or the ceiling of its group has no room for the whole floor. It is limited, so that it does not push others out.'},
-  OverBudget: {title: 'Over budget', look: 'warn', text: 'The forecast asks for more pods than the budget of the policy pays for, so the floor is limited. Your autoscaler still adds pods as the load rises.'},
-  NeverNeeded: {title: 'Far above any need', look: 'quiet', text: 'The forecast asks for far more than the component has ever needed. The floor is limited.'},
-  TrafficCollapsed: {title: 'Traffic collapsed', look: 'warn', text: 'The usage has suddenly fallen far below all that was ever seen at this time of the day. The floor stays for up to two hours, because the users may come back at once.'},
-  WorseOff: {title: 'Worse off', look: 'quiet', text: 'With floors, the component was worse off for a week than with its autoscaler alone. Your own minReplicas holds.'},
-  NotManaged: {title: 'Off', look: 'quiet', text: 'The mode is Off: nothing is forecast, decided or written.'},
-  InvalidPolicy: {title: 'Policy cannot be used', look: 'bad', text: 'Your policy cannot be read or breaks a rule, so nothing is written. A floor that was set before stays until it expires.'},
-  InsufficientData: {title: 'Still learning', look: 'quiet', text: 'There is too little history to forecast from. Your own minReplicas holds until there is.'},
-  StaleSamples: {title: 'Samples too old', look: 'warn', text: 'The newest measurement is too old to forecast from. Your own minReplicas holds.'},
-  NoRequests: {title: 'No requests', look: 'warn', text: 'The pods request neither CPU nor memory with a forecast, so there is nothing to divide by. Set requests to get a floor.'},
-  NoLoad: {title: 'Load unknown', look: 'warn', text: 'The component scales on a queue or names a load, and the work that arrives is not known. Set load and loadPerPod in its ScalingPolicy.'},
-  NoForecast: {title: 'No forecast', look: 'warn', text: 'No forecaster had an answer for the window of this decision. Your own minReplicas holds.'},
-  InvalidForecast: {title: 'Forecast invalid', look: 'bad', text: 'The forecast was not a usable number and was thrown away. Your own minReplicas holds.'},
-  ForecastOutOfRange: {title: 'Forecast out of range', look: 'warn', text: 'The forecast lies far outside of everything ever measured and is not believed. Your own minReplicas holds.'},
-  TargetNotScalable: {title: 'Cannot be scaled', look: 'warn', text: 'The target cannot be scaled, or somebody else owns it. Nothing is written.'},
-  NoAutoscaler: {title: 'No autoscaler', look: 'warn', text: 'The workload has no autoscaler whose floor could be raised. Make a HorizontalPodAutoscaler for it, or set createHPA in its ScalingPolicy.'},
-  CoolingDown: {title: 'Cooling down', look: 'quiet', text: 'The floor changed too recently to change again.'},
-  BudgetExhausted: {title: 'Waiting its turn', look: 'quiet', text: 'This run had already changed as many floors as it may. The next run decides again.'},
-  NothingToGain: {title: 'No floor needed', look: 'quiet', text: 'A replay of the last week shows that the autoscaler alone does as well. Your own minReplicas holds.'},
-  PluginError: {title: 'Plugin failed', look: 'bad', text: 'A plugin broke. The floor stays or goes back to your own minReplicas; the run\'s log says more.'},
+  FloorRaised: {title: 'Floor raised', look: 'good', text: 'The forecast needs more pods than at the previous decision, so this decision has a higher floor.'},
+  FloorLowered: {title: 'Floor lowered', look: 'good', text: 'The forecast needs fewer pods than at the previous decision, so this decision has a lower floor.'},
+  FloorKept: {title: 'Floor kept', look: 'good', text: 'This decision has the same floor as the previous one.'},
+  FloorAnnounced: {title: 'Scheduled floor', look: 'good', text: 'There is no floor from a forecast, but the ScalingPolicy schedules one for this time, in its list announced.'},
+  FloorReleased: {title: 'Floor ended', look: 'quiet', text: 'The last decision has expired, because no run renewed it. Your own minReplicas applies. Check why runs have stopped.'},
+  NoRoom: {title: 'No room', look: 'warn', text: 'The floor is limited, because the nodes, a ResourceQuota or the maxAddedCores of its entry in the Helm value defaults leave no room for more pods.'},
+  OverBudget: {title: 'Over budget', look: 'warn', text: 'The floor is limited, because the forecast needs more pods than the budget pays for. Your autoscaler still adds pods as the load rises.'},
+  NeverNeeded: {title: 'Far above past need', look: 'quiet', text: 'The floor is limited to 1.5 times the most pods that the workload has ever needed, although the forecast is higher.'},
+  TrafficCollapsed: {title: 'Traffic collapsed', look: 'warn', text: 'Usage has suddenly fallen below half of the lowest seen at this time of day. The floor stays for up to two hours, because users may all return at once.'},
+  WorseOff: {title: 'Floors did not help', look: 'quiet', text: 'Within the last seven days, the workload did worse with floors than its autoscaler would have done alone: it had over ten more bad minutes, or a week had a higher total cost, or two or more days used a fifth more replica-hours and prevented hardly any bad minute. Your own minReplicas applies, for up to a week.'},
+  NotManaged: {title: 'Off or paused', look: 'quiet', text: 'The mode is Off, or the workload is paused. self-scaling computes no floors, and your autoscaler works alone.'},
+  InvalidPolicy: {title: 'Invalid policy', look: 'bad', text: 'The ScalingPolicy cannot be read or breaks a rule, so no new floor is written until you correct it. An existing floor stays until it expires.'},
+  InsufficientData: {title: 'Too little history', look: 'quiet', text: 'A forecast needs a day of usage, of which at least half was measured. Your own minReplicas applies until then.'},
+  StaleSamples: {title: 'No recent usage', look: 'warn', text: 'No usage has arrived for over a day, or none ever has. Your own minReplicas applies. Check Prometheus or metrics-server with selfscale doctor.'},
+  NoRequests: {title: 'No CPU request', look: 'warn', text: 'The pods have no CPU request, so usage cannot be turned into a number of pods. Set resources.requests on the containers. A memory request counts only with a memory target.'},
+  NoLoad: {title: 'Arrival rate unknown', look: 'warn', text: 'The workload scales on a queue, or its ScalingPolicy sets load, but the rate at which work arrives is unknown. Set load and loadPerPod, and check that Prometheus answers the query.'},
+  NoForecast: {title: 'No forecast', look: 'warn', text: 'No forecast covers the time until the next run. Your own minReplicas applies.'},
+  InvalidForecast: {title: 'Invalid forecast', look: 'bad', text: 'The forecast was discarded, because it was incomplete, negative or not a number. Your own minReplicas applies.'},
+  ForecastOutOfRange: {title: 'Forecast too high', look: 'warn', text: 'The forecast was discarded, because it is over three times the highest usage ever measured. Your own minReplicas applies.'},
+  TargetNotScalable: {title: 'Cannot be scaled', look: 'warn', text: 'The workload cannot be scaled, or something else controls its replicas, such as a second autoscaler. It gets no floor.'},
+  NoAutoscaler: {title: 'No autoscaler', look: 'warn', text: 'The workload has no HPA or KEDA ScaledObject to put a floor on. Create one, or set createHPA in its ScalingPolicy.'},
+  CoolingDown: {title: 'Cooling down', look: 'quiet', text: 'The previous floor stays, because it was set too recently to change. By default, this only delays lowering a floor, for ten minutes.'},
+  BudgetExhausted: {title: 'Change postponed', look: 'quiet', text: 'The previous floor stays until the next run, because this run has changed as many floors as its profile allows. By default, there is no such limit. This is not the cost budget.'},
+  NothingToGain: {title: 'Nothing to gain', look: 'quiet', text: 'In a simulation of the last week, the autoscaler alone did as well, or the floors that would have helped cost more than the budget. Your own minReplicas applies. The nightly tuning checks this again.'},
+  PluginError: {title: 'Plugin failed', look: 'bad', text: 'A plugin failed while the floor was computed. Your own minReplicas applies. The message of the decision has the error.'},
 };
 
 export function reason(code) {
-  return reasons[code] ?? {title: code ? code.replace(/([a-z])([A-Z])/g, '$1 $2') : 'None yet', look: 'quiet', text: ''};
+  return reasons[code] ?? {title: code ? code.replace(/([a-z])([A-Z])/g, '$1 $2') : 'No decision yet', look: 'quiet', text: ''};
 }
 
 // shortage warns that maxReplicas will be too low, or is empty.
@@ -52,22 +52,24 @@ export const overBudget = c => (c.mode !== 'Off' && c.decision?.budget?.message)
 export const budget = p => p.budget || 50;
 
 // fault says why a component needs attention.
-export const fault = c => c.hindrance || (c.policyError ? `The settings cannot be used: ${c.policyError}` : shortage(c, 'utc') || overBudget(c) || reason(c.decision?.reason).text);
+export const fault = c => c.hindrance || (c.policyError ? `The ScalingPolicy is not valid: ${c.policyError}` : shortage(c, 'utc') || overBudget(c) || reason(c.decision?.reason).text);
 
 export const reasonCodes = Object.keys(reasons);
 
 // clamps names the limits of the arithmetic.
 const clamps = {
-  MinReplicas: 'Your minReplicas',
-  MaxReplicas: 'Your maxReplicas',
-  MaxStep: 'Largest rise at once',
-  Hold: 'Hold',
-  Released: 'Given back',
-  Kept: 'Kept',
-  Announced: 'Announced',
-  Capacity: 'Room for more pods',
-  NeverNeeded: 'The most ever needed',
-  CostBudget: 'Your budget',
+  MinReplicas: 'Raised to your minReplicas',
+  MaxReplicas: 'Limited by maxReplicas',
+  MaxStep: 'Limited by maxStep',
+  Hold: 'Held by the setting hold',
+  Released: 'Your own minReplicas applies',
+  Kept: 'The previous floor stays',
+  Announced: 'Scheduled floor',
+  ScaleUp: 'Raised early for your scale-up policies',
+  Capacity: 'Limited by the room for pods',
+  NeverNeeded: 'Limited by the highest past need',
+  CostBudget: 'Limited by your budget',
+  ClassicCap: 'Limited by the classic formula',
 };
 
 // modes gives the sentence about each mode, as in "Off: it neither forecasts nor decides."
@@ -86,29 +88,31 @@ export function planned(d) {
 
 // floor is the present floor of a component, as the last step of an explanation.
 export function floor(c, zone) {
-  const without = c.paused ? 'The service is paused: your autoscaler works alone.' : c.mode === 'Off' ? reasons.NotManaged.text : 'No decision yet: the next run makes one.';
+  const without = c.paused ? 'This workload is paused, so your autoscaler works alone.'
+    : c.mode === 'Off' ? 'The mode is Off, so self-scaling computes no floors and your autoscaler works alone.' : 'No floor has been computed yet. The next run computes one.';
   const why = c.floorWhy?.replace(/(\d\d:\d\d) UTC/g, (_, time) => clock(instant(`${c.decision.time.slice(0, 10)}T${time}:00Z`), zone));
   const fault = c.floorWhy && ['NoRequests', 'NoAutoscaler'].includes(c.decision.reason) ? reason(c.decision.reason).text : null;
-  return {kind: 'present', title: c.mode === 'Shadow' ? 'Floor it would set' : 'Floor now', replicas: c.floor, text: fault ?? why ?? without};
+  return {kind: 'present', title: c.mode === 'Shadow' ? 'Floor would be' : 'Floor now', replicas: c.floor, text: fault ?? why ?? without};
 }
+
+const floorField = c => (c.autoscaler.startsWith('ScaledObject/') ? 'minReplicaCount' : 'minReplicas');
 
 // holder says where the floor of a component is.
 export function holder(c) {
-  if (c.mode === 'Shadow') return 'The mode is Shadow, so nothing is written.';
-  return c.autoscaler ? `This is the least number of replicas that ${autoscaler(c.autoscaler)} has now.` : 'There is no autoscaler.';
+  if (c.mode === 'Shadow') return 'The mode is Shadow, so this floor is only shown. Your autoscaler keeps its own minReplicas.';
+  return c.autoscaler ? `The floor is the ${floorField(c)} that ${autoscaler(c.autoscaler)} has now. It can still scale above that.` : 'This workload has no autoscaler.';
 }
 
 const statistic = {peak: 'peak', mean: 'mean'};
 
 // forecasters says what the names of forecasters mean.
 const forecasters = {
-  SeasonalNaive: 'yesterday\'s usage', Bank: 'the best of several simple methods', Network: 'a small neural network', Hedge: 'a mixture of forecasts',
+  SeasonalNaive: 'yesterday\'s usage', Bank: 'statistical models', Network: 'a neural network', Hedge: 'several models combined',
 };
 export const forecaster = name => forecasters[name] ?? name;
 
-// certainty says how sure it is that a forecast is enough.
-const certainty = level => (level === 0.5 ? 'is expected to reach' : 'stays below');
-const inCases = level => (level === 0.5 ? '' : ` in ${Math.round(level * 100)} of 100 cases`);
+// expectation says what a quantile of a forecast means.
+const expectation = (level, usage) => (level === 0.5 ? `is expected to reach ${usage}` : `stays below ${usage} with a probability of ${Math.round(level * 100)} %`);
 
 // part says which part of a quarter of an hour counts, if not all of it does.
 const part = (x, d, at) => (!x.bucketLevel ? '' : instant(x.bucket) < instant(d.from) ? ` Only the time from ${at(d.from)} on counts.` : ` Only the time until ${at(d.to)} counts.`);
@@ -117,8 +121,9 @@ const part = (x, d, at) => (!x.bucketLevel ? '' : instant(x.bucket) < instant(d.
 // set it.
 function origin(from) {
   if (!from || from === 'default' || from === 'formula') return '';
-  if (from === 'headroom of the target' || from === 'CPU limit') return `, judging by the ${from}`;
-  return from === 'policy' ? ', as your policy says' : `, as ${autoscaler(from)} wants`;
+  if (from === 'headroom of the target') return ', as inferred from the CPU target';
+  if (from === 'CPU limit') return ', which is its CPU limit';
+  return from === 'policy' ? ', as set in the ScalingPolicy' : `, as set in ${autoscaler(from)}`;
 }
 
 // explain retells a decision step by step: what was forecast, what that asks
@@ -131,10 +136,10 @@ export function explain(d, zone, mode, live) {
   const at = t => clock(instant(t), zone);
   steps.push({
     kind: 'window',
-    title: 'What must be served',
+    title: 'Time to cover',
     text: d.from && d.to
-      ? `Everything between ${at(d.from)} and ${at(d.to)}: until the next decision, and as long as a pod started then needs to be Ready.`
-      : 'No window was looked at.',
+      ? `The floor covers ${at(d.from)} to ${at(d.to)}: the time until the next run, plus the time that a new pod needs to become Ready.`
+      : 'This decision used no forecast.',
   });
   let most = -1;
   demands.forEach((x, i) => { if (most < 0 || x.replicas > demands[most].replicas) most = i; });
@@ -144,27 +149,27 @@ export function explain(d, zone, mode, live) {
       const each = quantity(x.resource, x.request);
       steps.push({
         kind: 'demand', resource: x.resource, decisive: i === most, title: `${x.metric}, ${statistic[x.statistic] ?? x.statistic}`,
-        text: `At its highest, around ${at(x.bucket)}, it ${certainty(x.level)} ${usage}${inCases(x.level)}.${part(x, d, at)} The autoscaler wants ${each} for each pod.`,
+        text: `The forecast is highest around ${at(x.bucket)}, when the metric ${expectation(x.level, usage)}.${part(x, d, at)} Each pod should handle ${each}.`,
         sum: `${usage} / ${each}, rounded up`, replicas: x.replicas,
       });
       return;
     }
-    const share = (x.utilization === 1 ? 'all of it may be used' : `${percent(x.utilization, 3)} of it should be used`) + origin(x.utilizationFrom);
+    const share = (x.utilization === 1 ? 'may use all of it' : `should use ${percent(x.utilization, 3)} of it`) + origin(x.utilizationFrom);
     const sum = d.formula && d.formula !== 'quantile'
       ? `by the ${d.formula} formula`
       : `${usage} / (${quantity(x.resource, x.request)} × ${percent(x.utilization, 3)}), rounded up`;
     steps.push({
       kind: 'demand', resource: x.resource, decisive: i === most,
       title: `${capital(resourceName(x.resource))}, ${statistic[x.statistic] ?? x.statistic} usage`,
-      text: `At its highest, around ${at(x.bucket)}, it ${certainty(x.level)} ${usage}${inCases(x.level)}.${part(x, d, at)} One pod requests ${quantity(x.resource, x.request)}, and ${share}.`,
+      text: `The forecast is highest around ${at(x.bucket)}, when usage ${expectation(x.level, usage)}.${part(x, d, at)} Each pod requests ${quantity(x.resource, x.request)}, and ${share}.`,
       sum, replicas: x.replicas,
     });
   });
   if (demands.length > 1) {
     const x = demands[most];
     steps.push({
-      kind: 'largest', title: 'The largest counts',
-      text: `${x.metric ?? capital(resourceName(x.resource))} by its ${x.statistic} asks for most.`, replicas: x.replicas,
+      kind: 'largest', title: 'The highest number counts',
+      text: `The ${x.statistic} of ${x.metric ?? resourceName(x.resource)} needs the most pods.`, replicas: x.replicas,
     });
   }
   for (const c of d.clamps ?? []) {
@@ -174,7 +179,7 @@ export function explain(d, zone, mode, live) {
     });
   }
   if (demands.length && !(d.clamps ?? []).length) {
-    steps.push({kind: 'unlimited', title: 'No limit applied', text: `Your bounds (${d.policy?.minReplicas}–${d.policy?.maxReplicas}) leave this number as it is.`});
+    steps.push({kind: 'unlimited', title: 'No limit applied', text: `This number is within your minReplicas (${d.policy?.minReplicas}) and maxReplicas (${d.policy?.maxReplicas}).`});
   }
   steps.push({
     kind: 'outcome', title: reason(d.reason).title, replicas: d.minReplicas,
@@ -186,11 +191,11 @@ export function explain(d, zone, mode, live) {
 
 // liveStep explains the terms of live floors and, if it is known, the present one.
 function liveStep(terms, live) {
-  let text = `Each minute, the controller computes a live floor of up to ${terms.maxReplicas} from the newest usage, and the higher floor applies.`
-    + ` It adds a pod if that lowers the risk of a bad minute by at least 1 in ${terms.price}.`;
+  let text = `Each minute, the controller also computes a floor of up to ${count(terms.maxReplicas, 'replica')} from the latest usage. The higher of the two floors applies.`
+    + ` It adds each pod that lowers the risk of a bad minute by at least 1 in ${Math.round(terms.price).toLocaleString('en')}.`;
   if (live?.replicas) text += ` It is ${live.replicas} now: ${live.message}.`;
-  else if (live) text += ` There is none now: ${live.message ?? 'no reading asks for more than your own minReplicas'}.`;
-  return {kind: 'live', title: 'Live floor', text, replicas: live?.replicas || undefined};
+  else if (live) text += ` There is none now: ${live.message ?? 'the latest usage needs no more than your own minReplicas'}.`;
+  return {kind: 'live', title: 'Real-time floor', text, replicas: live?.replicas || undefined};
 }
 
 // forecastReasons are those of decisions that act on a forecast or an announcement.
@@ -200,35 +205,35 @@ function outcome(d, at, mode) {
   const floor = count(d.minReplicas, 'replica');
   const acts = forecastReasons.includes(d.reason);
   if (d.applied && acts && mode && mode !== 'Auto') {
-    return `A floor of ${floor} was written to the cluster. It ended when the mode became ${mode}.`;
+    return `A floor of ${floor} was written to the autoscaler. It ended when the mode became ${mode}.`;
   }
   if (d.applied && acts && d.moves?.length > 1) {
     const moves = d.moves.map(m => `${m.minReplicas} from ${at(m.from)}`).join(', ');
-    return `The plan was written to the cluster: ${moves}. It expires at ${at(d.expires)} unless renewed.`;
+    return `These floors were planned, and each is written when it is due: ${moves}. They expire at ${at(d.expires)} unless a run renews them.`;
   }
   if (d.applied && acts) {
-    return `A floor of ${floor} was written to the cluster. It holds${instant(d.expires) ? ` until ${at(d.expires)}, when it expires unless renewed` : ''}.`;
+    return `A floor of ${floor} was written to the autoscaler.${instant(d.expires) ? ` It expires at ${at(d.expires)} unless a run renews it.` : ''}`;
   }
-  if (acts && d.policy?.mode === 'Shadow') return `Shadow: the plan has up to ${floor}. Nothing was written.`;
-  return `${reason(d.reason).text} ${d.applied ? 'This was written to the cluster.' : 'Nothing was written.'}`.trim();
+  if (acts && d.policy?.mode === 'Shadow') return `The floor would be up to ${floor}. It was not written, because the mode was Shadow.`;
+  return `${reason(d.reason).text} ${d.applied ? 'This decision was applied to the autoscaler.' : 'Nothing was written to the autoscaler.'}`.trim();
 }
 
 // protections are the prices that have a name.
 export const protections = {
-  economy: 'Economy: fewer pods count more than short peaks',
-  balanced: 'Balanced: pods and peaks are weighed',
-  strict: 'Strict: peaks are covered, for more pods',
+  economy: 'Economy: fewer pods, more bad minutes',
+  balanced: 'Balanced: between economy and strict',
+  strict: 'Strict: more pods, fewer bad minutes',
 };
 
 // protection says what a bad minute is worth.
-export const protection = p => protections[p || 'balanced']?.split(':')[0] ?? `${p} pod-minutes for a bad minute`;
+export const protection = p => protections[p || 'balanced']?.split(':')[0] ?? `${p}, where balanced is 30`;
 
 // acceptable reports whether there is advice that self-scaling can follow by itself.
 export const acceptable = c => Boolean(c.decision?.advice) && /^HorizontalPodAutoscaler\//.test(c.autoscaler);
 
 // nextFloor says how many replicas are announced, and for when.
 export function nextFloor(n, zone) {
-  const amount = n.times ? `${n.times} times the usual` : count(n.minReplicas, 'replica');
+  const amount = n.times ? `${n.times} times the forecast` : count(n.minReplicas, 'replica');
   return `at least ${amount}, ${dayAndClock(instant(n.start), zone)} to ${clock(instant(n.end), zone)}`;
 }
 
@@ -237,14 +242,17 @@ export function confirmAuto(components, many) {
   const one = many ? null : components[0];
   const points = [];
   if (one && !one.autoscaler) {
-    points.push('No autoscaler is known for it. With createHPA in its ScalingPolicy, self-scaling creates an HPA, and deletes it when you leave Auto.');
+    points.push('This workload has no autoscaler. If you set createHPA in its ScalingPolicy, self-scaling creates an HPA, and deletes it when you leave Auto.');
   } else {
-    points.push(`self-scaling writes one field, minReplicas of ${one ? autoscaler(one.autoscaler) : 'each autoscaler'}, ahead of a forecast rise.`);
+    points.push(`self-scaling raises ${one ? `${floorField(one)} of ${autoscaler(one.autoscaler)}` : 'minReplicas of each autoscaler'} before the load increases. This value is the floor.`);
+  }
+  if (components.some(c => c.policy.tuning === 'apply')) {
+    points.push('Where tuning is set to apply, it also overrides the CPU target and the scale-down stabilization window of the HPA.');
   }
   points.push(one
     ? `The floor stays between your minReplicas (${one.policy.minReplicas}) and your maxReplicas (${one.policy.maxReplicas}).`
     : 'Each floor stays between your own minReplicas and maxReplicas.');
-  points.push('The HPA goes on reacting above the floor as before.');
-  points.push('When you leave Auto, or when forecasts stop, your own minReplicas comes back.');
+  points.push('Above the floor, the autoscaler still adds and removes pods.');
+  points.push('Your own settings are restored when you leave Auto, or when forecasts stop.');
   return points;
 }

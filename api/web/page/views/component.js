@@ -27,7 +27,7 @@ export function Component({id}) {
   const limit = 96;
   const gone = query.error?.status === 404;
   const decisions = useQuery(gone ? null : `decisions ${path} ${limit}`, (signal, previous) => client.list('decisions', {...id, namespace: id.namespace || '-', summary: true, limit, pages: 1}, {signal, previous}), {hold: true});
-  if (gone) return html`<${Missing} title=${`There is no component ${format.componentName(id)}`}>It may have been deleted, or its labels have changed.<//>`;
+  if (gone) return html`<${Missing} title=${`There is no workload ${format.componentName(id)}`}>It may have been deleted, or its labels have changed.<//>`;
   const c = query.data;
   const refresh = () => {
     query.refresh();
@@ -35,26 +35,27 @@ export function Component({id}) {
   };
   const service = `${id.namespace || '-'}/${id.service}`;
   return html`
-    <nav class="crumbs" aria-label="Breadcrumb"><a href="#/components">Components</a> <span aria-hidden="true">/</span> <a href=${address.write('components', {service})}>${id.namespace ? `${id.namespace} / ` : ''}${id.service}</a></nav>
+    <nav class="crumbs" aria-label="Breadcrumb"><a href="#/components">Workloads</a> <span aria-hidden="true">/</span> <a href=${address.write('components', {service})}>${id.namespace ? `${id.namespace} / ` : ''}${id.service}</a></nav>
     <${Heading} name=${id.component} actions=${c && html`<${ModeSwitch} components=${[c]} name=${c.key} changed=${refresh} />
       <${Pause} id=${c.id} paused=${c.paused} changed=${refresh} />
       <button type="button" onClick=${() => choose({edit: 'yes'})}>Settings</button>`}>${id.component}<//>
-    <${Loaded} query=${query} what="The component" rows=${3}>${() => html`
+    <${Loaded} query=${query} what="The workload" rows=${3}>${() => html`
       ${c.hindrance && html`<p class="note warn">${c.hindrance}</p>`}
-      ${c.policyError && html`<p class="note bad">The settings cannot be used: ${c.policyError}</p>`}
-      ${c.withheld && html`<p class="note">Here, ${c.withheld}.</p>`}
+      ${c.policyError && html`<p class="note bad">The ScalingPolicy is not valid: ${c.policyError}</p>`}
+      ${c.withheld && html`<p class="note">${format.capital(c.withheld)}.</p>`}
       ${(c.notForecast ?? []).map(why => html`<p class="note" key=${why}>${why}.</p>`)}
       ${words.shortage(c, zone) && html`<p class="note warn">${words.shortage(c, zone)}</p>`}
       ${words.overBudget(c) && html`<p class="note warn">${words.overBudget(c)} <button type="button" class="bare" onClick=${() => choose({edit: 'yes'})}>Change the budget</button></p>`}
       <${Floor} c=${c} />
+      ${c.mode === 'Shadow' && c.promotion && html`<p class="note"><b>${c.promotion.ready ? 'Ready' : 'Not ready'} for mode Auto.</b> ${c.promotion.message}</p>`}
       ${c.decision?.advice && html`<p class="note">${c.decision.advice}
-        ${words.acceptable(c) && html` <button type="button" class="bare" onClick=${() => choose({edit: 'yes'})}>Set this target</button>`}</p>`}
-      ${chosen.edit && html`<${Edit} c=${c} changed=${refresh} close=${() => choose({edit: ''})} />`}`}<//>
+        ${words.acceptable(c) && html` <button type="button" class="bare" onClick=${() => choose({edit: 'tuning'})}>Let self-scaling tune this HPA</button>`}</p>`}
+      ${chosen.edit && html`<${Edit} c=${c} tune=${chosen.edit === 'tuning' && words.acceptable(c)} changed=${refresh} close=${() => choose({edit: ''})} />`}`}<//>
     <${Charts} id=${id} c=${c} range=${range} setRange=${r => choose({range: String(r)})} resource=${chosen.resource || (c?.decision?.demands?.some(x => x.resource === 'custom') ? 'custom' : 'cpu')} setResource=${r => choose({resource: r})} />
     <div class="columns">
       <section class="card" aria-labelledby="about">
-        <h2 id="about">This component</h2>
-        <${Loaded} query=${query} what="The component" rows=${5}>${() => html`<${Facts} c=${c} />
+        <h2 id="about">About this workload</h2>
+        <${Loaded} query=${query} what="The workload" rows=${5}>${() => html`<${Facts} c=${c} />
           ${c.decision?.replay && html`<p class="note">${c.decision.replay}</p>`}`}<//>
       </section>
       <section class="card" aria-labelledby="earlier">
@@ -63,7 +64,7 @@ export function Component({id}) {
           const before = items.filter(d => d.time !== c?.decision?.time);
           return before.length > 0
             ? html`<${Earlier} items=${before} open=${chosen.why} setOpen=${k => choose({why: k})} />`
-            : html`<${Empty} title="None yet" />`;
+            : html`<${Empty} title="No earlier decisions" />`;
         }}<//>
       </section>
     </div>`;
@@ -73,10 +74,10 @@ export function Component({id}) {
 function Floor({c}) {
   const floor = words.floor(c, useSettings().zone);
   return html`<section class="card floor" aria-labelledby="floor">
-    <div><h2 id="floor">${floor.title}</h2><b class="num">${floor.replicas}</b></div>
+    <div><h2 id="floor">${floor.title}</h2><b class="num">${floor.replicas}</b> <span class="unknown">${floor.replicas === 1 ? 'replica' : 'replicas'}</span></div>
     <div><p>${floor.text} ${c.decision && c.mode !== 'Off' && words.reason(c.decision.reason).look !== 'good' && html`<${ReasonBadge} code=${c.decision.reason} />`}</p>
       <p class="sub">${words.holder(c)}</p>
-      ${c.decision && html`<details class="as-table"><summary>Show the steps</summary><${Explanation} decision=${c.decision} c=${c} /></details>`}</div>
+      ${c.decision && html`<details class="as-table"><summary>Show how it was computed</summary><${Explanation} decision=${c.decision} c=${c} /></details>`}</div>
   </section>`;
 }
 
@@ -90,12 +91,10 @@ function Earlier({items: newest, open, setOpen}) {
     ${!all && items.length > few && html`<p class="more after"><button type="button" onClick=${() => setAll(true)}>Show ${items.length - few} more</button></p>`}`;
 }
 
-// wanted says which of a policy's shares are those of the component's own
-// autoscaler; nothing where none is.
-function wanted(p) {
-  const names = Object.entries({CPU: p.cpuUtilizationFrom, memory: p.memoryUtilizationFrom, peak: p.peakUtilizationFrom})
-    .filter(([, from]) => from?.includes('/')).map(([name]) => name);
-  return names.length ? `${names.join(' and ')} as its autoscaler wants` : '';
+// targetSource says where the CPU target that floors are computed for comes from.
+function targetSource({cpuUtilizationFrom: from}) {
+  if (from?.includes('/')) return `from ${format.autoscaler(from)}`;
+  return from === 'policy' ? 'from the ScalingPolicy' : '';
 }
 
 function Facts({c}) {
@@ -104,15 +103,15 @@ function Facts({c}) {
   const p = c.policy;
   return html`<dl class="facts">
     <${Fact} name="Replicas now"><b class="num">${c.currentReplicas ?? format.unknown}</b><//>
-    ${c.plan && html`<${Fact} name="Rise ahead">${c.nextRise ? html`to <span class="num">${c.nextRise.to}</span> at ${format.near(format.instant(c.nextRise.at), now, zone)}` : 'none above the floor'}<//>`}
-    <${Fact} name="Your bounds"><span class="num">${p.minReplicas}–${p.maxReplicas}</span><//>
-    ${c.nextFloor && html`<${Fact} name="Next announced floor">${words.nextFloor(c.nextFloor, zone)} <span class="sub">${c.nextFloor.name}</span><//>`}
+    ${c.plan && html`<${Fact} name="Largest increase ahead">${c.nextRise ? html`<span class="num">from ${c.nextRise.from} to ${format.count(c.nextRise.to, 'replica')}</span> <span class="sub">at ${format.near(format.instant(c.nextRise.at), now, zone)}</span>` : 'none planned'}<//>`}
+    <${Fact} name="Range of the floor"><span class="num">${p.minReplicas} to ${format.count(p.maxReplicas, 'replica')}</span><//>
+    ${c.nextFloor && html`<${Fact} name="Next scheduled floor">${words.nextFloor(c.nextFloor, zone)} <span class="sub">${c.nextFloor.name}</span><//>`}
     <${Fact} name="Protection" title=${settings.protection}>${words.protection(p.protection)}<//>
-    <${Fact} name="Budget" title=${settings.budget}>at most <span class="num">${words.budget(p)} %</span> more replica-hours<//>
-    <${Fact} name="Scaled by">${format.autoscaler(c.autoscaler) || 'nothing'}${c.owned && html` <span class="sub">made by self-scaling</span>`}${c.target?.name && html` <span class="sub">${c.target.kind}/${c.target.name}</span>`}<//>
-    <${Fact} name="A pod should use" title=${[settings.cpuUtilization, settings.memoryUtilization, settings.peakUtilization].join('\n')}>${format.percent(p.cpuUtilization)} of its CPU request${wanted(p) && html` <span class="sub">${wanted(p)}</span>`}<//>
-    ${p.capacity && html`<${Fact} name="A pod serves" title=${settings.peakUtilization}>${p.capacity}<//>`}
-    <${Fact} name="A new pod is ready after" title=${settings.leadTime}>${format.span((format.seconds(p.leadTime) ?? NaN) * 1000)}<//>
-    <${Fact} name="Measured until"><${Ago} at=${c.samplesUntil} /><//>
+    <${Fact} name="Budget" title=${settings.budget}>at most <span class="num">${words.budget(p)} %</span> more replica-hours <span class="sub">than the autoscaler alone</span><//>
+    <${Fact} name="Autoscaler">${format.autoscaler(c.autoscaler) || 'none'}${c.owned && html` <span class="sub">created by self-scaling</span>`}${c.target?.name && html` <span class="sub">scales ${c.target.kind}/${c.target.name}</span>`}<//>
+    <${Fact} name="CPU target" title=${settings.cpuUtilization}>${format.percent(p.cpuUtilization)} of a pod's request <span class="sub">${targetSource(p)}</span><//>
+    ${p.capacity && html`<${Fact} name="Capacity of a pod" title=${settings.peakUtilization}>${p.capacity}<//>`}
+    <${Fact} name="Lead time" title=${settings.leadTime}>${format.span((format.seconds(p.leadTime) ?? NaN) * 1000)} <span class="sub">until a new pod is Ready</span><//>
+    <${Fact} name="Newest usage data"><${Ago} at=${c.samplesUntil} /><//>
   </dl>`;
 }

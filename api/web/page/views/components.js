@@ -20,12 +20,12 @@ const shows = [
   {value: 'Auto', label: 'Auto'},
   {value: 'Shadow', label: 'Shadow'},
   {value: 'Off', label: 'Off'},
-  {value: 'raised', label: 'Raised', title: 'The floor is above your own minReplicas now'},
-  {value: 'promotion', label: 'Readiness', title: 'Which components in Shadow are ready for Auto, and why the others are not'},
-  {value: 'attention', label: 'Attention', title: 'No decision could be made as it should'},
+  {value: 'raised', label: 'With a floor', title: 'Workloads whose floor is above your own minReplicas now'},
+  {value: 'promotion', label: 'Ready for Auto?', title: 'Which workloads in mode Shadow are ready for Auto, and why the others are not'},
+  {value: 'attention', label: 'Needs attention', title: 'Workloads that get no floor, or a limited one, because of something that you can fix'},
 ];
 
-const sorts = [['name', 'Name'], ['rise', 'Largest rise ahead'], ['error', 'Worst forecast'], ['saved', 'Most saved']];
+const sorts = [['name', 'Name'], ['rise', 'Largest increase ahead'], ['error', 'Largest forecast error'], ['saved', 'Most replica-hours saved']];
 
 const usual = {search: '', show: 'all', sort: 'name', service: ''};
 
@@ -50,20 +50,20 @@ export function Components() {
   const narrowed = search.trim() !== '' || show !== 'all' || chosen.service !== '';
   const none = rows.total === 0 && !narrowed;
   return html`
-    <${Heading}>Components<//>
+    <${Heading} actions=${!none && html`<${Counts} total=${rows.total} by=${overview?.components} narrowed=${narrowed} />`}>Workloads<//>
+    <p class="lead">self-scaling raises an autoscaler's minReplicas, the <b>floor</b>, before the load arrives. In a <b>bad minute</b>, the load is more than the Ready pods can serve.</p>
     ${!none && html`<${Story} overview=${overview} />`}
     ${!none && html`<div class="toolbar">
-      <input type="search" placeholder="Search by name" aria-label="Search components" value=${chosen.search} onInput=${e => choose({search: e.currentTarget.value})} />
+      <input type="search" placeholder="Search by name" aria-label="Search workloads" value=${chosen.search} onInput=${e => choose({search: e.currentTarget.value})} />
       <${Choice} label="Show" options=${shows} value=${show} onChoose=${v => choose({show: v})} small />
       <label class="sort">Sort by <select value=${chosen.sort} onChange=${e => choose({sort: e.currentTarget.value})}>${sorts.map(([value, name]) => html`<option key=${value} value=${value}>${name}</option>`)}</select></label>
-      <${Counts} total=${rows.total} by=${overview?.components} narrowed=${narrowed} />
     </div>`}
     ${chosen.service && html`<${Service} name=${chosen.service} id=${{namespace: namespace === '-' ? '' : namespace, service}} rows=${rows} leave=${() => choose({service: ''})} />`}
     <${Outdated} error=${rows.total === undefined ? null : rows.error} />
-    ${rows.total === undefined ? (rows.error ? html`<${Failure} error=${rows.error} retry=${rows.refresh} what="The components" />` : html`<${Loading} rows=${8} label="Loading the components" />`)
-      : none ? html`<${Empty} title="No components yet">A component appears once a workload carries the labels that the installation looks for.
-          It starts in Shadow: it is forecast and decided for, and nothing is written.<//>`
-        : rows.total === 0 ? html`<${Empty} title="Nothing matches">No component ${search.trim() ? `has “${search.trim()}” in its name` : 'is like that'}. <a href="#/components">Show all</a><//>`
+    ${rows.total === undefined ? (rows.error ? html`<${Failure} error=${rows.error} retry=${rows.refresh} what="The workloads" />` : html`<${Loading} rows=${8} label="Loading the workloads" />`)
+      : none ? html`<${Empty} title="No workloads yet">A workload appears here once it has an HPA or a KEDA ScaledObject, or its pods have the labels in the Helm value discovery.labels.
+          By default, it starts in mode Shadow, which shows floors but does not change your autoscaler.<//>`
+        : rows.total === 0 ? html`<${Empty} title="Nothing matches">No workload matches ${search.trim() ? `“${search.trim()}”` : 'this filter'}. <a href="#/components">Show all workloads</a><//>`
           : html`<${List} rows=${rows} sort=${chosen.sort} remark=${Object.hasOwn(remarks, show) ? remarks[show] : undefined} />`}`;
 }
 
@@ -71,7 +71,7 @@ export function Components() {
 function Counts({total, by, narrowed}) {
   if (total === undefined || !by) return null;
   const all = Object.values(by).reduce((a, b) => a + b, 0);
-  return html`<span class="counts num" role="status">${narrowed ? `${total.toLocaleString('en')} of ${format.count(all, 'component')}` : format.count(all, 'component')}
+  return html`<span class="counts num" role="status">${narrowed ? `${total.toLocaleString('en')} of ${format.count(all, 'workload')}` : format.count(all, 'workload')}${' '}
     <span class="sub">${['Auto', 'Shadow', 'Off'].map(m => `${(by[m] ?? 0).toLocaleString('en')} ${m}`).join(' · ')}</span></span>`;
 }
 
@@ -80,9 +80,9 @@ function Counts({total, by, narrowed}) {
 function Service({name, id, rows, leave}) {
   const members = rows.known();
   return html`<div class="service-line card">
-    <h2>${name.replace(/^-\//, '')}</h2>
-    ${members.length > 0 && html`<span class="sub">All of the service</span><${ModeSwitch} components=${members} service=${id} name=${`service ${name.replace(/^-\//, '')}`} changed=${rows.refresh} small />`}
-    <button type="button" class="bare" onClick=${leave}>Show all services</button>
+    <h2>Group ${name.replace(/^-\//, '')}</h2>
+    ${members.length > 0 && html`<span class="sub">Mode of all its workloads</span><${ModeSwitch} components=${members} service=${id} name=${`group ${name.replace(/^-\//, '')}`} changed=${rows.refresh} small />`}
+    <button type="button" class="bare" onClick=${leave}>Show all groups</button>
   </div>`;
 }
 
@@ -130,7 +130,7 @@ const beyond = 8;
 // remarks are what some lists say about each component in place of its numbers.
 const remarks = {
   attention: {title: 'What is wrong', of: words.fault},
-  promotion: {title: 'Ready for Auto?', of: ({promotion: p}) => (p ? `${p.ready ? 'Yes' : 'No'}. ${p.message}` : 'Not known. The controller has not judged it.')},
+  promotion: {title: 'Ready for Auto?', of: ({promotion: p}) => (p ? `${p.ready ? 'Yes' : 'No'}. ${p.message}` : 'Unknown. The controller has not evaluated this workload yet.')},
 };
 
 function List({rows, sort, remark}) {
@@ -174,8 +174,8 @@ function List({rows, sort, remark}) {
   for (let i = from; i < Math.min(to, total); i++) shown.push(row(i));
   return html`<div class="card flush"><table class=${`list components ${remark ? 'faults' : ''}`} aria-rowcount=${total + 1}>
     <thead><tr>
-      <th scope="col">Component</th><th scope="col">Mode</th>${remark ? html`<th scope="col" colspan="4">${remark.title}</th>` : html`<th scope="col">CPU, last day + 6 h</th><th scope="col">Replicas</th>
-      <th scope="col">${extras[sort].title}</th><th scope="col">Newest decision</th>`}
+      <th scope="col">Workload</th><th scope="col">Mode</th>${remark ? html`<th scope="col" colspan="4">${remark.title}</th>` : html`<th scope="col" title="The CPU usage of the last 24 hours, and the forecast for the next 6">CPU and forecast</th><th scope="col">Replicas now</th>
+      <th scope="col">${extras[sort].title}</th><th scope="col">Last decision</th>`}
     </tr></thead>
     <tbody ref=${body}>
       ${from > 0 && html`<tr class="space" key="above" aria-hidden="true" style=${{height: `${from * height}px`}}><td colspan="6" /></tr>`}
@@ -186,19 +186,19 @@ function List({rows, sort, remark}) {
 }
 
 // extras are what the list tells beside the rest, by what it is sorted by.
-const rise = {title: 'Rise ahead', of: c => html`<${Rise} rise=${c.nextRise} />`};
+const rise = {title: 'Increase ahead', of: c => html`<${Rise} rise=${c.nextRise} />`};
 const extras = {
   name: rise,
   rise,
-  error: {title: 'Forecast error', of: c => (c.error === undefined ? html`<span class="unknown">not known</span>` : html`<span class="num">${format.percent(c.error)}</span> <span class="sub">of repeating yesterday's</span>`)},
-  saved: {title: 'Today', of: c => (c.savedHours === undefined ? html`<span class="unknown">not known</span>` : html`<span class="num">${format.number(Math.abs(c.savedHours), 2)} ${c.savedHours < 0 ? 'extra cost' : 'saved'}</span> <span class="sub">replica-hours</span>`)},
+  error: {title: 'Forecast error', of: c => (c.error === undefined ? html`<span class="unknown">unknown</span>` : html`<span class="num">${format.percent(c.error)}</span> <span class="sub" title="The baseline is a forecast that repeats yesterday's usage">of the baseline's error</span>`)},
+  saved: {title: 'Replica-hours today', of: c => (c.savedHours === undefined ? html`<span class="unknown">unknown</span>` : html`<span class="num">${format.number(Math.abs(c.savedHours), 2)} ${c.savedHours < 0 ? 'more' : 'fewer'}</span> <span class="sub">than autoscaler alone</span>`)},
 };
 
 function Rise({rise: r}) {
   const {zone} = useSettings();
   const at = useNow(60_000);
-  if (!r) return html`<span class="unknown">none higher</span>`;
-  return html`<span class="num">to ${r.to}</span> <span class="sub num">${format.near(format.instant(r.at), at, zone)}</span>`;
+  if (!r) return html`<span class="unknown">none planned</span>`;
+  return html`<span class="num">floor ${r.from} → ${r.to}</span> <span class="sub num">at ${format.near(format.instant(r.at), at, zone)}</span>`;
 }
 
 const serviceOf = id => `${id.namespace || '-'}/${id.service}`;
@@ -207,13 +207,13 @@ function Row({c, place, sort, remark, changed}) {
   const d = c.decision;
   const text = remark?.of(c);
   return html`<tr class="row" aria-rowindex=${place + 2}>
-    <th scope="row"><a href=${model.hash(c.id)}>${c.id.component}</a><a class="sub" href=${address.write('components', {service: serviceOf(c.id)})} title="Show this service">${c.id.namespace ? `${c.id.namespace} / ` : ''}${c.id.service}</a></th>
+    <th scope="row"><a href=${model.hash(c.id)} title=${c.key}>${c.id.component}</a><a class="sub" href=${address.write('components', {service: serviceOf(c.id)})} title="Show this group of workloads, which shares one ScalingPolicy">${c.id.namespace ? `${c.id.namespace} / ` : ''}${c.id.service}</a></th>
     <td class="wide"><${ModeSwitch} components=${[c]} name=${c.key} changed=${changed} small /></td>
     ${remark ? html`<td class="wide fault" colspan="4"><span title=${text}>${text}</span></td>` : html`
-    <td data-label="CPU"><${Usage} c=${c} /></td>
-    <td data-label="Replicas"><${Replicas} c=${c} /></td>
+    <td data-label="CPU and forecast"><${Usage} c=${c} /></td>
+    <td data-label="Replicas now"><${Replicas} c=${c} /></td>
     <td data-label=${extras[sort].title}>${extras[sort].of(c)}</td>
-    <td data-label="Decision">${c.hindrance ? html`<${Badge} look="warn" title=${c.hindrance}>Left alone<//>`
+    <td data-label="Last decision">${c.hindrance ? html`<${Badge} look="warn" title=${c.hindrance}>Cannot be scaled<//>`
       : d ? html`<${ReasonBadge} code=${d.reason} />` : html`<span class="unknown">none yet</span>`}</td>`}
   </tr>`;
 }
@@ -280,6 +280,6 @@ export function Replicas({c}) {
       <span class=${`scale-floor ${c.would ? 'would' : ''}`} style=${{width: share(floor)}} />
       ${current != null && html`<span class="scale-now" style=${{left: share(current)}} />`}
     </span>
-    <span class="sub num">${c.would ? `would be ≥ ${floor}` : `floor ${floor}`} · ${min}–${max}</span>
+    <span class="sub num"><span>${c.would ? `floor would be ${floor}` : `floor ${floor}`}</span> <span>min ${min}, max ${max}</span></span>
   </span>`;
 }

@@ -35,7 +35,7 @@ export function Charts({id, c, range, setRange, resource, setResource}) {
   // The metric that the autoscaler scales on now.
   const metric = history.data?.buckets.at(-1)?.metric;
   const name = resource === 'custom' ? metric ?? 'the metric' : format.resourceName(resource);
-  const title = resource === 'custom' ? name : `${format.capital(name)} of all pods, in ${resource === 'memory' ? 'bytes' : 'cores'}`;
+  const title = resource === 'custom' ? name : `${format.capital(name)} usage of all pods together${resource === 'memory' ? '' : ', in cores'}`;
   return html`<section class="card charts" aria-labelledby="usage">
     <div class="toolbar">
       <h2 id="usage">Usage and forecast</h2>
@@ -43,9 +43,9 @@ export function Charts({id, c, range, setRange, resource, setResource}) {
       <${Choice} label="Time shown" options=${ranges} value=${range} onChoose=${setRange} small />
     </div>
     <${Loaded} query=${history} what="The history" rows=${6}>${() => drawn.usage.times.length === 0
-      ? html`<${Empty} title="Nothing measured yet">The next run of the pipeline cycle reads what this component uses.<//>`
+      ? html`<${Empty} title="No usage data yet">By default, usage is collected every 15 minutes. If none appears, run selfscale doctor.<//>`
       : html`
-        ${forecast.error && forecast.error.status !== 0 && html`<p class="note">${forecast.error.status === 404 ? `There is no forecast of ${name} yet.` : `The forecast could not be read: ${forecast.error.message}`}</p>`}
+        ${forecast.error && forecast.error.status !== 0 && html`<p class="note">${forecast.error.status === 404 ? `There is no forecast of ${name} yet.` : `The forecast could not be loaded: ${forecast.error.message}`}</p>`}
         <h3 class="chart-title">${title}</h3>
         <${Chart} label=${`${name} usage, measured and forecast. The table below has the same numbers.`} ...${drawn.usage}
           from=${from} to=${to} now=${now} height=${210} write=${write} sync=${path} />
@@ -53,7 +53,7 @@ export function Charts({id, c, range, setRange, resource, setResource}) {
         <${Chart} label="Replicas and floor. The table below has the same numbers." ...${drawn.replicas} marks=${drawn.marks}
           from=${from} to=${to} now=${now} height=${210} write=${v => format.number(v)} sync=${path} whole />
         <${Table} caption=${`${name} usage, forecast, replicas and floor`}
-          columns=${['Time', 'Mean', 'Peak', 'Forecast', 'Likely range', 'Replicas', 'Floor', 'Planned at least', ...drawn.marks.map(m => m.label)]}
+          columns=${['Time', 'Mean', 'Peak', 'Forecast', 'Likely range (80 %)', 'Replicas', 'Floor', 'Planned floor', ...drawn.marks.map(m => m.label)]}
           rows=${() => rows(drawn, from, to, write, zone)} />`}<//>
   </section>`;
 }
@@ -77,16 +77,16 @@ function usageLines(past, forecast, resource, decision) {
     const quantile = level => model.quantile(forecast, forecast.values, level).map((v, i) => [seconds(forecast.origin) + i * forecast.stepSeconds, v]);
     lines.push(
       {label: 'Low', pairs: quantile(0.1), colour: 'line-forecast', width: 0, hidden: true},
-      {label: 'Likely range', pairs: quantile(0.9), colour: 'line-forecast', width: 0, below: 2},
+      {label: 'Likely range (80 %)', pairs: quantile(0.9), colour: 'line-forecast', width: 0, below: 2},
       {label: 'Forecast', pairs: quantile(0.5), colour: 'line-forecast', width: 2},
     );
   }
   if (forecast?.peaks && decision?.policy?.quantile > 0) {
     const peaks = model.quantile(forecast, forecast.peaks, decision.policy.quantile / 100).map((v, i) => [seconds(forecast.origin) + i * forecast.stepSeconds, v]);
-    lines.push({label: 'Later peaks', pairs: peaks.filter(([t]) => t >= seconds(decision.to)), colour: 'line-peak', width: 1, dash: [4, 3]});
+    lines.push({label: 'Forecast peak', pairs: peaks.filter(([t]) => t >= seconds(decision.to)), colour: 'line-peak', width: 1, dash: [4, 3]});
   }
   const [used] = (decision?.demands ?? []).filter(x => x.resource === resource).sort((a, b) => b.replicas - a.replicas);
-  if (used) lines.push({label: `${format.capital(used.statistic)} that the decision used`, pairs: [[seconds(used.bucket), used.usage]], colour: 'line-floor', points: true, dot: true});
+  if (used) lines.push({label: `${format.capital(used.statistic)} behind the last decision`, pairs: [[seconds(used.bucket), used.usage]], colour: 'line-floor', points: true, dot: true});
   return lines;
 }
 
@@ -99,17 +99,17 @@ function replicaLines(past, history, c, now) {
   const floor = m ? [...steps(m.floor), [at(m.floor.length), null]] : [];
   const lines = [];
   if (!shadow && m?.compared > 0) {
-    lines.push({label: 'Replicas with the autoscaler alone', pairs: steps(m.replicasAlone), colour: 'line-peak', width: 1});
+    lines.push({label: 'Replicas, autoscaler alone', pairs: steps(m.replicasAlone), colour: 'line-peak', width: 1});
   }
   lines.push(
     {label: 'Replicas', pairs: m ? steps(m.replicas) : pairs(past.times, past.replicas), colour: 'line-replicas', width: 1.25},
-    {label: shadow ? 'Floor it would set' : 'Floor', floor: true, pairs: c ? [...floor.filter(([t]) => t < now), [now, c.floor]] : floor, colour: 'line-floor', width: 1.75, last: Boolean(c)},
+    {label: shadow ? 'Floor would be' : 'Floor', floor: true, pairs: c ? [...floor.filter(([t]) => t < now), [now, c.floor]] : floor, colour: 'line-floor', width: 1.75, last: Boolean(c)},
   );
   const plan = c ? model.plan(c, now) : [];
-  if (plan.length) lines.push({label: 'Planned at least', pairs: plan, colour: 'line-forecast', width: 2, dash: [4, 3]});
+  if (plan.length) lines.push({label: 'Planned floor', pairs: plan, colour: 'line-forecast', width: 2, dash: [4, 3]});
   const marks = m?.compared > 0 ? [
-    {label: shadow ? 'Bad minutes it would have' : 'Bad minutes', times: (m.bad ?? []).map(at), colour: 'bad'},
-    {label: 'With the autoscaler alone', times: (m.badAlone ?? []).map(at), colour: 'line-peak'},
+    {label: shadow ? 'Bad minutes, with floors' : 'Bad minutes', times: (m.bad ?? []).map(at), colour: 'bad'},
+    {label: 'Bad minutes, autoscaler alone', times: (m.badAlone ?? []).map(at), colour: 'line-peak'},
   ] : [];
   return {lines: lines.map(l => ({...l, stepped: true})), marks};
 }
@@ -141,7 +141,7 @@ function rows({usage, replicas, marks, past}, from, to, write, zone) {
   const pods = new Map(pairs(past.times, past.replicas));
   return usage.times.flatMap((t, i) => (t < from || t > to ? [] : [[
     format.dayAndClock(new Date(t * 1000), zone),
-    ...['Mean', 'Peak', 'Forecast', 'Likely range'].map(label => text(usage.lines.find(l => l.label === label), i, write)),
+    ...['Mean', 'Peak', 'Forecast', 'Likely range (80 %)'].map(label => text(usage.lines.find(l => l.label === label), i, write)),
     String(pods.get(t) ?? format.unknown), ...floors.map(l => text(l, replicas.times.indexOf(t), String)),
     ...marks.map(m => (pods.get(t) == null ? format.unknown : String(m.times.filter(x => x >= t && x < (usage.times[i + 1] ?? Infinity)).length))),
   ]])).reverse();

@@ -21,13 +21,14 @@ export function Decisions() {
   const open = k => choose({why: k});
   return html`
     <${Heading}>Decisions<//>
+    <p class="lead">A decision records the forecast-based floor that one run planned for one workload. A real-time floor can be higher.</p>
     <div class="toolbar"><label>Reason <select value=${reason} onChange=${e => choose({reason: e.currentTarget.value, pages: '1', why: ''})}>
       <option value="">All</option>${words.reasonCodes.map(c => html`<option key=${c} value=${c}>${words.reason(c).title}</option>`)}
-    </select></label>${why && html`<span class="sub" role="status">The list waits while a decision is open.</span>`}</div>
+    </select></label>${why && html`<span class="sub" role="status">The list is not refreshed while a decision is open.</span>`}</div>
     <${Loaded} query=${{...query, data}} what="The decisions" rows=${8}>${({items, more}) => html`
       ${why && !items.some(d => nameOf(d) === why) && html`<${Opened} name=${why} close=${() => open('')} />`}
       ${items.length === 0
-        ? html`<${Empty} title="No decisions">Each run of the pipeline cycle makes one for every component that is not Off.<//>`
+        ? html`<${Empty} title="No decisions">${reason ? 'No stored decision has this reason.' : 'By default, a run computes the floors every 15 minutes. Its decisions appear here.'}<//>`
         : html`<div class="card flush"><${DecisionTable} items=${items} named open=${why} setOpen=${open} /></div>
           ${more && html`<p class="more"><button type="button" onClick=${() => choose({pages: String(count + 1)})}>Show more</button></p>`}`}`}
     <//>`;
@@ -53,8 +54,8 @@ export function DecisionTable({items, named, open, setOpen}) {
   const columns = named ? 6 : 5;
   return html`<table class="list decisions">
     <thead><tr>
-      <th scope="col">Time</th>${named && html`<th scope="col">Component</th>`}
-      <th scope="col">Reason</th><th scope="col" class="right">Planned</th><th scope="col">Written</th><th scope="col"><span class="hidden">Why</span></th>
+      <th scope="col">Time</th>${named && html`<th scope="col">Workload</th>`}
+      <th scope="col">Reason</th><th scope="col" class="right" title="In replicas. A range means that the floor changes before the next run.">Planned floor</th><th scope="col" title="Whether the decision was applied to the autoscaler. In mode Shadow, it is not.">Applied</th><th scope="col"><span class="hidden">Why</span></th>
     </tr></thead>
     <tbody>${items.map(d => {
       const k = nameOf(d);
@@ -64,8 +65,8 @@ export function DecisionTable({items, named, open, setOpen}) {
           <td class="num" data-label="Time"><${Time} at=${d.time} near=${now} /></td>
           ${named && html`<th scope="row"><a href=${model.hash(d.component)}>${d.component.component}</a><span class="sub">${d.component.namespace ? `${d.component.namespace} / ` : ''}${d.component.service}</span></th>`}
           <td data-label="Reason"><${ReasonBadge} code=${d.reason} /></td>
-          <td class="right num" data-label="Planned">${words.planned(d)}</td>
-          <td data-label="Written">${d.applied ? html`<${Badge} look="good">yes<//>` : html`<span class="unknown">no</span>`}</td>
+          <td class="right num" data-label="Planned floor">${words.planned(d)}</td>
+          <td data-label="Applied">${d.applied ? html`<${Badge} look="good">yes<//>` : html`<span class="unknown">no</span>`}</td>
           <td class="right"><button type="button" class="bare" aria-expanded=${shown ? 'true' : 'false'} aria-label=${`${shown ? 'Close' : 'Why'}: ${format.componentName(d.component)}`} onClick=${() => setOpen(shown ? '' : k)}>${shown ? 'Close' : 'Why?'}</button></td>
         </tr>
         ${shown && html`<tr class="detail"><td colspan=${columns}><${Why} id=${d.component} time=${d.time} /></td></tr>`}

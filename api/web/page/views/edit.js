@@ -12,34 +12,35 @@ import {Dialog, Loading, toast} from '../ui.js';
 
 // numbers are the settings that are a number, with what is shown where none is set.
 const numbers = [
-  {name: 'minReplicas', label: 'Lowest floor', usual: c => c.policy.minReplicas},
-  {name: 'maxReplicas', label: 'Highest floor', usual: c => c.policy.maxReplicas},
-  {name: 'cpuUtilization', label: 'Target CPU use of a pod, in %', usual: c => format.number(c.policy.cpuUtilization * 100)},
-  {name: 'budget', label: 'Most that floors may add to the cost, in %', usual: c => words.budget(c.policy)},
+  {name: 'minReplicas', label: 'Lowest floor', unit: 'replicas', usual: c => c.policy.minReplicas},
+  {name: 'maxReplicas', label: 'Highest floor', unit: 'replicas', usual: c => c.policy.maxReplicas},
+  {name: 'cpuUtilization', label: 'CPU target', unit: '% of the request', usual: c => format.number(c.policy.cpuUtilization * 100)},
+  {name: 'budget', label: 'Budget', unit: '%', usual: c => words.budget(c.policy)},
 ];
 
 // inWords says what the server refuses in the words of the form.
 function inWords({message, errors}) {
   const said = errors?.length ? errors.map(e => `${e.location.replace('body.', '')} ${e.message}`).join('; ') : message.replace(/^ScalingPolicy \S+: component \S+: /, '');
-  return numbers.reduce((text, n) => text.replaceAll(n.name, `“${n.label}”`), said.replace(/^announced announced/, 'The announced floor').replace(/^ignored ignored/, 'The ignored'));
+  return numbers.reduce((text, n) => text.replaceAll(n.name, `“${n.label}”`), said.replace(/^announced announced/, 'The scheduled floor').replace(/^ignored ignored/, 'The ignored'));
 }
 
 const days = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
 const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-export function Edit({c, changed, close}) {
+// Edit is the dialog. With tune, it opens with the choice that follows the recommendation, which still has to be saved.
+export function Edit({c, tune, changed, close}) {
   const path = `policies/${model.path(c.id)}`;
   const query = useQuery(`edit ${path}`, signal => client.get(path, {signal}), {every: 0});
   if (!query.data) return html`<${Dialog} title=${`Settings of ${c.key}`} confirm="Save" busy=${!query.error} error=${query.error} onConfirm=${query.refresh} onCancel=${close}><${Loading} rows=${3} /><//>`;
-  return html`<${Form} key=${query.data.etag} c=${c} path=${path} known=${query.data} changed=${changed} close=${close} />`;
+  return html`<${Form} key=${query.data.etag} c=${c} tune=${tune} path=${path} known=${query.data} changed=${changed} close=${close} />`;
 }
 
-function Form({c, path, known, changed, close}) {
+function Form({c, tune, path, known, changed, close}) {
   const own = known.body.settings;
   const write = useWrite(c.id.namespace);
   const [form, setForm] = useState(() => ({
     ...Object.fromEntries(numbers.map(n => [n.name, own[n.name] ?? ''])),
-    protection: own.protection ?? '', tuning: own.tuning ?? '', announced: own.announced ?? null, ignored: own.ignored ?? null,
+    protection: own.protection ?? '', tuning: tune ? 'apply' : own.tuning ?? '', announced: own.announced ?? null, ignored: own.ignored ?? null,
   }));
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState(null);
@@ -67,11 +68,11 @@ function Form({c, path, known, changed, close}) {
     setError(null);
     try {
       if (Object.keys(patch).length) await client.change('PATCH', path, patch, {etag: known.etag});
-      toast(Object.keys(patch).length ? `The settings of ${c.key} have changed. The next decision uses them.` : 'Nothing has changed.');
+      toast(Object.keys(patch).length ? `The settings of ${c.key} were saved. They apply from the next run on.` : 'Nothing has changed.');
       changed();
       close();
     } catch (e) {
-      e.message = e.status === 412 ? `Somebody else has changed the settings of ${c.key} in the meantime. Close this and look again.` : inWords(e);
+      e.message = e.status === 412 ? `Somebody else has changed the settings of ${c.key} in the meantime. Close this dialog and open it again.` : inWords(e);
       setError(e);
       setBusy(false);
     }
@@ -81,40 +82,44 @@ function Form({c, path, known, changed, close}) {
   const ignored = form.ignored ?? c.policy.ignored ?? [];
   const {advice, adviceCommand: command} = c.decision ?? {};
   return html`<${Dialog} wide title=${`Settings of ${c.key}`} confirm="Save" busy=${busy} error=${error} onConfirm=${save} onCancel=${close} disabled=${!write || c.fixed}>
-    ${(!write || c.fixed) && html`<p class="note">You may look, but not change anything.</p>`}
-    <p class="sub">What is empty comes from the service or from the component's own autoscaler.</p>
+    ${(!write || c.fixed) && html`<p class="note">${write ? 'These settings cannot be changed here.' : 'Your RBAC permissions let you read these settings, but not change them.'}</p>`}
+    <p class="sub">An empty field inherits its value, which is shown in grey, from the group, the installation's defaults or your autoscaler.</p>
     <fieldset disabled=${!write || c.fixed}>
-      <legend>Replicas</legend>
-      <div class="fields">${numbers.slice(0, 2).map(n => html`<${Amount} key=${n.name} n=${n} c=${c} value=${form[n.name]} change=${change} />`)}</div>
+      <legend>Tuning of your HPA</legend>
+      ${advice && html`<div class="note"><p>${advice}</p>
+        ${command?.startsWith('kubectl') && html`<details><summary>Or change the HPA yourself</summary><code class="command" tabindex="0">${command}</code></details>`}</div>`}
+      <label>Who sets its CPU target and scale-down stabilization window
+        <select name="tuning" value=${form.tuning} onChange=${e => change({tuning: e.currentTarget.value})} title=${docs.tuning}>
+          <option value="">Inherit${own.tuning ? '' : ` (${c.policy.tuning === 'apply' ? 'self-scaling does' : 'you do'})`}</option>
+          <option value="advise">You do (tuning: advise)</option>
+          <option value="apply">self-scaling does (tuning: apply)</option>
+        </select></label>
     </fieldset>
     <fieldset disabled=${!write || c.fixed}>
-      <legend>Protection</legend>
-      <label>How much a bad minute matters
-        <select value=${form.protection} onChange=${e => change({protection: e.currentTarget.value})} title=${docs.protection}>
-          <option value="">As set for the service (${words.protection(c.policy.protection).toLowerCase()})</option>
+      <legend>Cost</legend>
+      <div class="fields"><label>Protection against bad minutes
+        <select name="protection" value=${form.protection} onChange=${e => change({protection: e.currentTarget.value})} title=${docs.protection}>
+          <option value="">Inherit${own.protection ? '' : ` (${words.protection(c.policy.protection).toLowerCase()})`}</option>
           ${Object.entries(words.protections).map(([value, text]) => html`<option key=${value} value=${value}>${text}</option>`)}
           ${form.protection && !words.protections[form.protection] && html`<option value=${form.protection}>${form.protection}</option>`}
         </select></label>
-      <div class="fields"><${Amount} n=${numbers[2]} c=${c} value=${form.cpuUtilization} change=${change} />
         <${Amount} n=${numbers[3]} c=${c} value=${form.budget} change=${change} /></div>
-      ${advice && html`<div class="note"><p>${advice}${words.acceptable(c) && ' To accept that, choose “Self-scaling does” right below.'}</p>
-        ${command?.startsWith('kubectl') && html`<details><summary>Or set it yourself</summary><code class="command" tabindex="0">${command}</code></details>`}</div>`}
-      <label class="after">Who sets the target of the autoscaler
-        <select value=${form.tuning} onChange=${e => change({tuning: e.currentTarget.value})} title=${docs.tuning}>
-          <option value="">As set for the service (${c.policy.tuning === 'apply' ? 'self-scaling does' : 'you do'})</option>
-          <option value="advise">You do: self-scaling says if another one would be better</option>
-          <option value="apply">Self-scaling does, together with the floor</option>
-        </select></label>
+      <p class="sub">The budget is the most that floors may add to the replica-hours of your autoscaler alone, over a week.</p>
     </fieldset>
     <fieldset disabled=${!write || c.fixed}>
-      <legend>Announced floors</legend>
-      <p class="sub">For a time in which you expect more load than usual, such as a sale.</p>
+      <legend>How floors are computed</legend>
+      <div class="fields">${numbers.slice(0, 3).map(n => html`<${Amount} key=${n.name} n=${n} c=${c} value=${form[n.name]} change=${change} />`)}</div>
+      <p class="sub">These values apply only to floors. Your own autoscaler keeps its maxReplicas and its CPU target, so “Highest floor” does not limit the number of pods.</p>
+    </fieldset>
+    <fieldset disabled=${!write || c.fixed}>
+      <legend>Scheduled floors</legend>
+      <p class="sub">Schedule a floor when you expect more load than the history shows, such as for a sale. The ScalingPolicy lists these under <code>announced</code>.</p>
       ${announced.map((a, i) => html`<${Announced} key=${i} a=${a} edit=${more => edit(i, more)} remove=${() => change({announced: announced.filter((_, j) => j !== i)})} />`)}
-      <button type="button" onClick=${() => change({announced: [...announced, {name: `Event ${announced.length + 1}`, date: '', start: '', end: '', timeZone: zone, minReplicas: ''}]})}>Announce a floor</button>
+      <button type="button" onClick=${() => change({announced: [...announced, {name: `Event ${announced.length + 1}`, date: '', start: '', end: '', timeZone: zone, minReplicas: ''}]})}>Schedule a floor</button>
     </fieldset>
     <fieldset disabled=${!write || c.fixed}>
       <legend>Ignored periods</legend>
-      <p class="sub">For an incident or a load test whose usage self-scaling must not learn from.</p>
+      <p class="sub">Mark an incident or a load test, so that self-scaling does not learn from its usage.</p>
       ${ignored.map((p, i) => html`<${Ignored} key=${i} p=${p} edit=${more => change({ignored: ignored.with(i, {...p, ...more})})} remove=${() => change({ignored: ignored.toSpliced(i, 1)})} />`)}
       <button type="button" onClick=${() => change({ignored: [...ignored, {name: `Incident ${ignored.length + 1}`, from: '', to: ''}]})}>Ignore a period</button>
     </fieldset>
@@ -122,8 +127,8 @@ function Form({c, path, known, changed, close}) {
 }
 
 function Amount({n, c, value, change}) {
-  return html`<label title=${docs[n.name]}>${n.label}
-    <input type="number" inputmode="numeric" min="1" value=${value} placeholder=${n.usual(c)} onInput=${e => change({[n.name]: e.currentTarget.value})} /></label>`;
+  return html`<label title=${docs[n.name]}>${n.label}, in ${n.unit}
+    <input type="number" name=${n.name} inputmode="numeric" min="1" value=${value} placeholder=${n.usual(c)} onInput=${e => change({[n.name]: e.currentTarget.value})} /></label>`;
 }
 
 // when says on which days a floor holds: every day, some of them, or one date.
@@ -134,17 +139,17 @@ function Announced({a, edit, remove}) {
   const options = [['', 'every day'], [days.slice(0, 5).join(' '), 'Monday to Friday'], ...days.map(d => [d, `every ${d}`]), ['date', 'one date']];
   if (!options.some(([value]) => value === choice)) options.push([choice, a.days.join(', ')]);
   const choose = value => edit(value === 'date' ? {days: undefined, date: ''} : {date: undefined, days: value ? value.split(' ') : undefined});
-  return html`<div class="announced" role="group" aria-label=${`Announced floor ${a.name}`}>
+  return html`<div class="announced" role="group" aria-label=${`Scheduled floor ${a.name}`}>
     <label>Name <input type="text" required maxlength="63" value=${a.name} onInput=${e => edit({name: e.currentTarget.value})} /></label>
     <label>When <select value=${choice} onChange=${e => choose(e.currentTarget.value)}>${options.map(([value, text]) => html`<option key=${value} value=${value}>${text}</option>`)}</select></label>
     ${a.date !== undefined && html`<label>Date <input type="date" required value=${a.date} onInput=${e => edit({date: e.currentTarget.value})} /></label>`}
     <label>From <input type="time" required value=${a.start ?? '00:00'} onInput=${e => edit({start: e.currentTarget.value})} /></label>
     <label>To <input type="time" required value=${a.end ?? '00:00'} onInput=${e => edit({end: e.currentTarget.value})} /></label>
     ${a.times
-      ? html`<label>Times the usual <input type="number" required min="2" max="100" value=${a.times} onInput=${e => edit({times: Number(e.currentTarget.value)})} /></label>`
+      ? html`<label>Times the forecast <input type="number" required min="2" max="100" value=${a.times} onInput=${e => edit({times: Number(e.currentTarget.value)})} /></label>`
       : html`<label>Replicas <input type="number" required min="1" value=${a.minReplicas} onInput=${e => edit({minReplicas: e.currentTarget.value && Number(e.currentTarget.value)})} /></label>`}
     <button type="button" class="bare" aria-label=${`Remove ${a.name}`} onClick=${remove}>Remove</button>
-    <span class="sub">Times are those of ${a.timeZone || 'UTC'}.</span>
+    <span class="sub">Times are in the time zone ${a.timeZone || 'UTC'}.</span>
   </div>`;
 }
 
@@ -159,6 +164,6 @@ function Ignored({p, edit, remove}) {
     <label>Name <input type="text" required maxlength="63" value=${p.name} onInput=${e => edit({name: e.currentTarget.value})} /></label>
     ${time('From', 'from')} ${time('To', 'to')}
     <button type="button" class="bare" aria-label=${`Remove ${p.name}`} onClick=${remove}>Remove</button>
-    <span class="sub">Times are those of ${zone}.</span>
+    <span class="sub">Times are in the time zone ${zone}.</span>
   </div>`;
 }

@@ -22,8 +22,8 @@ const running = status => status.phase === 'RampingUp' || status.phase === 'Acti
 function Pods({status, name}) {
   const t = status.total;
   if (!t?.planned) return html`<span class="unknown">${format.unknown}</span>`;
-  if (running(status)) return html`<${Progress} done=${t.ready} total=${t.planned} label=${`Ready pods of ${name}`} />`;
-  return html`<span class="num">${t.before} to ${t.planned}</span>`;
+  if (running(status)) return html`<${Progress} done=${t.ready} total=${t.planned} label=${`Ready pods of ${name}`} /> <span class="unknown">Ready</span>`;
+  return html`<span class="num">from ${t.before} to ${t.planned}</span>`;
 }
 
 export function Events() {
@@ -32,17 +32,18 @@ export function Events() {
   const query = useQuery('scalingevents', async signal => (await client.get('scalingevents', {signal})).body.items);
   const order = events => events.toSorted((a, b) => (a.status.phase === 'Ended') - (b.status.phase === 'Ended') || (a.status.start ?? '').localeCompare(b.status.start ?? ''));
   return html`
-    <${Heading} actions=${(server.write || server.writeNamespaces.length > 0) && html`<button type="button" class="primary" onClick=${() => plan(true)}>Plan an event</button>`}>Events<//>
+    <${Heading} actions=${(server.write || server.writeNamespaces.length > 0) && html`<button type="button" class="primary" onClick=${() => plan(true)}>Plan an event</button>`}>Scaling events<//>
+    <p class="lead">A ScalingEvent raises the floors (minReplicas) of many workloads for a limited time, such as for a sale, a load test or an incident.</p>
     ${planning && html`<${Plan} namespace=${server.write ? '' : server.writeNamespaces[0]} close=${() => plan(false)} />`}
     <${Loaded} query=${query} what="The events" rows=${4}>${events => (events.length === 0
-      ? html`<div class="card"><${Empty} title="No event is planned">An event gives many workloads more pods for a time: for a sale, a load test or an incident.<//></div>`
+      ? html`<div class="card"><${Empty} title="No event is planned">Before you create an event, a check shows the pods that it adds and the workloads that cannot get them.<//></div>`
       : html`<div class="card flush"><table class="list events">
-        <thead><tr><th scope="col">Event</th><th scope="col">Phase</th><th scope="col">Start</th><th scope="col">Asks for</th><th scope="col">Pods</th><th scope="col">Workloads</th></tr></thead>
+        <thead><tr><th scope="col">Event</th><th scope="col">Phase</th><th scope="col">Start</th><th scope="col">Size</th><th scope="col">Pods</th><th scope="col">Workloads</th></tr></thead>
         <tbody>${order(events).map(({namespace, name, status}) => html`<tr key=${`${namespace}/${name}`}>
           <th scope="row"><a href=${`#/events/${client.segments(namespace, name)}`}>${name}</a><span class="sub">${namespace}</span></th>
           <td data-label="Phase"><${Phase} status=${status} /></td>
           <td data-label="Start"><${Time} at=${status.start} /></td>
-          <td data-label="Asks for">${status.amount ?? format.unknown}</td>
+          <td data-label="Size">${status.amount ?? format.unknown}</td>
           <td data-label="Pods"><${Pods} status=${status} name=${name} /></td>
           <td data-label="Workloads"><span class="num">${status.total?.workloads ?? format.unknown}</span>${' '}
             ${status.total?.blocked > 0 && html`<${Badge} look="warn">${status.total.blocked} blocked<//>`}</td></tr>`)}</tbody>
@@ -64,17 +65,17 @@ export function Event({namespace, name}) {
       <p class="lead"><${Phase} status=${status} /> ${format.capital(status.message)}</p>
       ${status.total && html`
         <${Totals} status=${status} ready=${running(status)} />
-        <dl class="facts card"><${Fact} name="Asks for">${status.amount}<//><${Fact} name="Floors rise from"><${Time} at=${status.rampStart} /><//>
+        <dl class="facts card"><${Fact} name="Size">${status.amount}<//><${Fact} name="Floors rise from"><${Time} at=${status.rampStart} /><//>
           <${Fact} name="Start"><${Time} at=${status.start} /><//><${Fact} name="End"><${Time} at=${status.end} /><//></dl>
-        ${status.total.blocked > 0 && html`<section class="card" aria-labelledby="obstacles"><h2 id="obstacles">Obstacles</h2><${Obstacles} status=${status} /></section>`}
+        ${status.total.blocked > 0 && html`<section class="card" aria-labelledby="obstacles"><h2 id="obstacles">Workloads that cannot get their pods</h2><${Obstacles} status=${status} /></section>`}
         ${status.workloads && html`<${Workloads} status=${status} />`}`}`}<//>`;
 }
 
 function Workloads({status}) {
   const columns = [
-    [status.phase === 'Scheduled' ? 'Pods now' : 'Pods before', w => w.before], ['Asked for', w => w.asked], ['At the peak', w => w.planned],
-    running(status) && ['Ready', w => w.ready], ['Added', added],
-    status.total.observedTimes && ['Load by forecast', w => (w.observedTimes ? `${w.observedTimes.toFixed(1)} times` : format.unknown)],
+    [status.phase === 'Scheduled' ? 'Pods now' : 'Pods before', w => w.before], ['Pods wanted', w => w.asked], ['Pods planned', w => w.planned],
+    running(status) && ['Pods Ready', w => w.ready], ['Added requests', added],
+    status.total.observedTimes && ['Peak load', w => (w.observedTimes ? `${w.observedTimes.toFixed(1)} times the forecast` : format.unknown)],
   ].filter(Boolean);
   return html`<div class="card flush"><table class="list">
     <thead><tr><th scope="col">Workload</th>${columns.map(([label]) => html`<th scope="col" class="right" key=${label}>${label}</th>`)}</tr></thead>

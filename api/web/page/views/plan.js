@@ -13,10 +13,10 @@ export const added = p => `${format.number(p.addedCores)} cores, ${format.number
 export function Totals({status, ready}) {
   const t = status.total;
   const tiles = [
-    ['Pods at the peak', t.planned, `from ${t.before}`],
-    ready && ['Ready', t.ready, `of ${t.planned}`],
-    ['Added cores', format.number(t.addedCores), `and ${format.number(t.addedMemoryGiB)} GiB`],
-    t.cost && ['Added cost', cents(t.cost), t.currency],
+    ['Pods planned', t.planned, `instead of ${t.before}`],
+    ready && ['Pods Ready', t.ready, `of ${t.planned}`],
+    ['Added requests', format.number(t.addedCores), `cores and ${format.number(t.addedMemoryGiB)} GiB`],
+    t.cost && ['Added cost of the event', cents(t.cost), t.currency],
   ].filter(Boolean);
   return html`<dl class="tiles totals">${tiles.map(([name, value, more]) => html`<div key=${name}><dt>${name}</dt><dd><b class="num">${value}</b> ${more}</dd></div>`)}</dl>`;
 }
@@ -26,7 +26,7 @@ export function Obstacles({status}) {
     <b>${w.namespace}/${w.service}/${w.component}:</b> ${o.message}${o.command && html`<code class="command" tabindex="0">${o.command}</code>`}</li>`))}</ul>`;
 }
 
-const amounts = [['times', 'Times the forecast'], ['timesCurrent', 'Times the current pods'], ['replicas', 'A number for each'], ['keep', 'Keep the current pods']];
+const amounts = [['times', 'A multiple of the forecast'], ['timesCurrent', 'A multiple of current pods'], ['replicas', 'A fixed number'], ['keep', 'Keep the current pods']];
 const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 // specOf returns the spec of a form, or throws what is wrong with it. The server checks the rest.
@@ -61,14 +61,14 @@ export function Plan({namespace, close}) {
     <div class="plan">
       <label>Name <input type="text" required maxlength="63" placeholder="black-friday" ...${field('name')} /></label>
       <label>Namespace <input type="text" maxlength="63" placeholder="all namespaces" ...${field('namespace')} /></label>
-      <label>Labels of the workloads <input type="text" placeholder="all, or such as tier=web" ...${field('labels')} /></label>
+      <label>Labels (empty means all workloads) <input type="text" placeholder="tier=web" ...${field('labels')} /></label>
       <label>Start (empty means now) <input type="datetime-local" ...${field('start')} /></label>
-      <label>Duration <input type="text" required ...${field('duration')} /></label>
-      <label>Ramp up <input type="text" placeholder=${form.start ? '10m' : 'none'} ...${field('rampUp')} /></label>
-      <label>Pods <select ...${field('amount')}>${amounts.map(([value, text]) => html`<option key=${value} value=${value}>${text}</option>`)}</select></label>
-      ${form.amount !== 'keep' && html`<label>${form.amount === 'replicas' ? 'Number' : 'Multiple'} <input type="number" min="1" step="any" ...${field('number')} /></label>`}
+      <label>Duration, such as 90m or 3h <input type="text" required ...${field('duration')} /></label>
+      <label>Ramp-up time <input type="text" placeholder=${form.start ? '10m' : 'none'} ...${field('rampUp')} /></label>
+      <label>Pods for each workload <select ...${field('amount')}>${amounts.map(([value, text]) => html`<option key=${value} value=${value}>${text}</option>`)}</select></label>
+      ${form.amount !== 'keep' && html`<label>${form.amount === 'replicas' ? 'Number of pods' : 'Multiple, such as 2.5'} <input type="number" min="1" step="any" ...${field('number')} /></label>`}
     </div>
-    <p class="sub">The pods are Ready at the start, which is in the time zone ${zone}. A check creates nothing.</p>
+    <p class="sub">The start is in the time zone ${zone}. Floors rise before it, spread over the ramp-up time, so that the pods are Ready by then. “Check” creates nothing.</p>
     <div role="status">${checked && html`<${Totals} status=${checked} />
       <p>The event selects ${format.count(checked.total.workloads, 'workload')}. ${checked.conditions.find(c => c.type === 'Feasible').message}</p>
       ${checked.total.blocked > 0 && html`<${Obstacles} status=${checked} />`}`}</div>

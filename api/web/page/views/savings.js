@@ -9,7 +9,7 @@ import {useQuery} from '../data.js';
 import {Choice, Empty, Heading, Loaded, toast} from '../ui.js';
 
 const periods = ['7', '30', '90'].map(value => ({value, label: `${value} days`}));
-const groups = [{value: 'namespace', label: 'Namespaces'}, {value: 'service', label: 'Services'}];
+const groups = [{value: 'namespace', label: 'Namespaces'}, {value: 'service', label: 'Groups'}];
 const modes = ['Auto', 'Shadow'].map(value => ({value, label: value}));
 
 const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0}).format;
@@ -18,9 +18,9 @@ const cents = new Intl.NumberFormat('en', {minimumFractionDigits: 2, maximumFrac
 // measures are what is compared, with the words for a gain and for a loss.
 const measures = prices => [
   {value: 'badMinutes', label: 'Bad minutes', write: whole, less: 'fewer', more: 'more'},
-  {value: 'replicaHours', label: 'Replica-hours', write: whole, less: 'saved', more: 'extra cost'},
+  {value: 'replicaHours', label: 'Replica-hours', write: whole, less: 'fewer', more: 'more'},
   {value: 'podStarts', label: 'Pod starts', write: whole, less: 'fewer', more: 'more'},
-  ...(prices ? [{value: 'cost', label: prices.currency ? `Money (${prices.currency})` : 'Money', write: cents, less: 'saved', more: 'extra cost'}] : []),
+  ...(prices ? [{value: 'cost', label: prices.currency ? `Cost (${prices.currency})` : 'Cost', write: cents, less: 'less', more: 'more'}] : []),
 ];
 
 export function Savings() {
@@ -40,16 +40,16 @@ export function Savings() {
     <${Heading} name="Savings" actions=${html`<${Choice} label="Mode" options=${modes} value=${query.data?.mode} onChoose=${mode => choose({mode})} />
       <${Choice} label="Period" options=${periods} value=${chosen.days} onChoose=${days => choose({days})} />
       <button type="button" onClick=${save}>Download CSV</button>`}>Savings and costs<//>
-    ${chosen.namespace && html`<p class="note">Only namespace <b>${chosen.namespace}</b>. <button type="button" class="bare" onClick=${() => choose({namespace: ''})}>Show all</button></p>`}
+    ${chosen.namespace && html`<p class="note">These figures are only for the namespace <b>${chosen.namespace}</b>. <button type="button" class="bare" onClick=${() => choose({namespace: ''})}>Show all namespaces</button></p>`}
     <${Loaded} query=${query} what="The savings" rows=${8}>${data => (data.sumOf(data).knownDays === 0
-      ? html`<div class="card"><${Empty} title=${`No day in mode ${data.mode} is known yet`}>A component counts once it has been measured and decided for a while.<//></div>`
+      ? html`<div class="card"><${Empty} title=${`No results for mode ${data.mode} in this period`}>Results appear once a workload has had floors in this mode, which takes a day of history.<//></div>`
       : html`<${Totals} data=${data} /><${Days} data=${data} chosen=${chosen} choose=${choose} /><${Items} data=${data} chosen=${chosen} choose=${choose} />
         ${data.more && html`<p class="more"><button type="button" onClick=${() => choose({pages: String(pages + 1)})}>Show more of ${whole(data.total)}</button></p>`}`)}<//>`;
 }
 
 function Change({of, measure: m}) {
   const c = of[m.value];
-  if (!c) return html`<span class="unknown">not known</span>`;
+  if (!c) return html`<span class="unknown">unknown</span>`;
   const amount = m.write(Math.abs(c.saved));
   return html`<div>${amount === m.write(0) ? html`<b>the same</b>` : html`<b class=${`num ${c.saved < 0 ? 'loss' : ''}`}>${amount} ${c.saved < 0 ? m.more : m.less}</b>`}
     <span class="sub num">${m.write(c.with)} instead of ${m.write(c.alone)}</span></div>`;
@@ -58,11 +58,11 @@ function Change({of, measure: m}) {
 function Totals({data}) {
   const sum = data.sumOf(data);
   return html`<p class="lead">${[
-    data.mode === 'Auto' ? 'What has happened, beside a replay of your autoscalers alone,' : 'What mode Auto would have done, beside what has happened,',
-    `on ${format.count(sum.knownDays, 'known day')}. In a bad minute, a component needs more than its Ready pods serve.`,
-    data.prices ? '' : 'Set prices in the chart to see money.'].join(' ')}</p>
-    ${data.loading && html`<p class="note warn" role="status">The oldest days are still being read.</p>`}
-    ${sum.incomplete && html`<p class="note">Pod starts and money leave out days that an earlier version has recorded.</p>`}
+    data.mode === 'Auto' ? 'This compares what happened in mode Auto with a simulation of your autoscalers alone,' : 'This compares a simulation of mode Auto with what your autoscalers did alone in mode Shadow,',
+    `on ${format.count(sum.knownDays, 'day')} with data. In a bad minute, the load is more than the Ready pods can serve. A replica-hour is one pod for one hour.`,
+    data.prices ? '' : 'To see costs in money, set the Helm value prices.'].join(' ')}</p>
+    ${data.loading && html`<p class="note warn" role="status">The oldest days are still loading, so the totals are incomplete.</p>`}
+    ${sum.incomplete && html`<p class="note">Pod starts and costs leave out the days that an earlier version of self-scaling recorded.</p>`}
     <dl class="tiles savings">${measures(data.prices).map(m => html`<div key=${m.value}><dt>${m.label}</dt><dd><${Change} of=${sum} measure=${m} /></dd></div>`)}</dl>`;
 }
 
@@ -80,7 +80,7 @@ function Days({data, chosen, choose}) {
   }, [data, m.value]);
   const rows = () => times.map((t, i) => [format.day(new Date(t * 1000), 'utc'), ...lines.map(l => (l.values[i] === null ? format.unknown : m.write(l.values[i])))]).reverse();
   return html`<section class="card charts" aria-labelledby="days">
-    <div class="toolbar"><h2 id="days">By day <span class="sub">Days are those of UTC. Today is not over.</span></h2>
+    <div class="toolbar"><h2 id="days">${m.label} by day <span class="sub">Days are in UTC, and today is incomplete.</span></h2>
       <${Choice} small label="Measure" options=${all} value=${m.value} onChoose=${measure => choose({measure})} /></div>
     <${Chart} label=${`${m.label} by day. The table below has the same numbers.`} times=${times} lines=${lines} from=${times[0] - aDay / 2} to=${times.at(-1) + aDay / 2} height=${200} write=${format.number} utc />
     <${Table} caption=${`${m.label} by day`} columns=${['Day', ...lines.map(l => l.label)]} rows=${rows} />
@@ -94,9 +94,9 @@ function Items({data, chosen, choose}) {
     : html`<a href=${address.write('savings', {days: chosen.days, mode: chosen.mode, namespace: x.namespace || '-'})}>${x.namespace || 'No namespace'}</a>`);
   return html`<div class="toolbar"><${Choice} label="List" options=${groups} value=${chosen.by} onChoose=${by => choose({by, pages: '1'})} /></div>
     <div class="card flush"><table class="list savings">
-      <thead><tr><th scope="col">${format.capital(chosen.by)}</th>${all.map(m => html`<th scope="col" class="right" key=${m.value}>${m.label}</th>`)}<th scope="col" class="right">Known days</th></tr></thead>
+      <thead><tr><th scope="col">${chosen.by === 'namespace' ? 'Namespace' : 'Group of workloads'}</th>${all.map(m => html`<th scope="col" class="right" key=${m.value}>${m.label}</th>`)}<th scope="col" class="right">Days with data</th></tr></thead>
       <tbody>${data.items.map(x => html`<tr key=${`${x.namespace}/${x.service}`}><th scope="row">${name(x)}</th>
         ${all.map(m => html`<td class="right" data-label=${m.label} key=${m.value}><${Change} of=${x} measure=${m} /></td>`)}
-        <td class="right num" data-label="Known days">${x.knownDays}</td></tr>`)}</tbody>
+        <td class="right num" data-label="Days with data">${x.knownDays}</td></tr>`)}</tbody>
     </table></div>`;
 }

@@ -24,15 +24,16 @@ export function SignIn({retry, login, again}) {
     retry();
   };
   const form = html`<form onSubmit=${enter}>
-    <p>This API wants a Kubernetes token. It is kept until this tab is closed and sent to this server only.</p>
+    <p>Paste a Kubernetes token. It is sent only to this server, and forgotten when you close this tab.</p>
     <label for="token">Token</label>
     <input id="token" type="password" autocomplete="off" value=${text} onInput=${e => setText(e.currentTarget.value)} />
-    ${client.hasToken() && html`<p class="bad-text" role="alert">The token was not accepted.</p>`}
-    <p class="sub">For example: <code>kubectl create token NAME --audience self-scaling --duration 8h</code></p>
+    ${client.hasToken() && html`<p class="bad-text" role="alert">The token was not accepted. It may have expired, or lack the audience self-scaling.</p>`}
+    <p class="sub">The command <code>selfscale ui</code> opens this page without a token. Or create one for a ServiceAccount:
+      <code class="command">kubectl -n self-scaling create token self-scaling-viewer --audience=self-scaling</code></p>
     <div class="dialog-actions"><button class="primary" type="submit" disabled=${text.trim() === ''}>Sign in</button></div>
   </form>`;
   return html`<div class="card sign-in"><h1>Sign in</h1>
-    ${login ? html`<p>You have the permissions here that the cluster gives you.</p>
+    ${login ? html`<p>Your Kubernetes RBAC permissions decide what you can see and change here.</p>
       <p class="more after"><button type="button" class="primary" onClick=${logIn}>Sign in with your cluster account</button></p>
       <details class="as-table"><summary>Use a token instead</summary>${form}</details>` : form}
   </div>`;

@@ -19,7 +19,8 @@ export function Story({overview}) {
 }
 
 const minutes = (n, word) => format.count(Math.abs(n), `${word} bad minute`);
-const hours = n => format.number(n, Math.abs(n) >= 100 ? 3 : 2);
+const hours = n => n.toLocaleString('en', {maximumFractionDigits: n >= 10 ? 0 : 1});
+const insteadOf = (n, alone) => `${n.toLocaleString('en')} instead of ${alone.toLocaleString('en')} with the autoscalers alone`;
 
 // Today tells what floors were worth. Where nothing is in Auto, it tells what
 // they would have been worth.
@@ -29,22 +30,21 @@ function Today({days}) {
   const sums = real ? newest.auto : newest?.shadow.components > 0 ? newest.shadow : null;
   const title = sums && !newest.until ? 'Yesterday' : 'Today';
   if (!sums) {
-    return html`<section><h2>${title}</h2><p class="big">Not known yet</p>
-      <p>What floors are worth is known once a component has been measured and decided for a while.</p></section>`;
+    return html`<section><h2>${title}</h2><p class="big">No results yet</p>
+      <p>Results appear once a workload has had floors in mode Shadow or Auto, which takes a day of history.</p></section>`;
   }
-  const saved = sums.savedHours - sums.spentHours;
-  return html`<section><h2>${title}${real ? '' : ', if floors were written'}</h2>
+  return html`<section><h2>${title}${real ? '' : ', if the mode had been Auto'}</h2>
     <p class="big"><b class="num">${minutes(sums.avoidedMinutes, sums.avoidedMinutes < 0 ? 'more' : 'fewer')}</b></p>
-    <p>${saved < 0 ? `At a cost of ${hours(-saved)} replica-hours` : `And ${hours(saved)} replica-hours saved`}${real ? '' : '. All components are in Shadow: switch one to Auto to make it real'}. <a href="#/savings">The last 30 days</a></p></section>`;
+    <p>${insteadOf(sums.shortMinutes, sums.shortMinutesAlone)}, for ${hours(sums.replicaHours)} replica-hours instead of ${hours(sums.replicaHoursAlone)}. <a href="#/savings">See the savings</a></p></section>`;
 }
 
 function Next({rises}) {
   const {zone} = useSettings();
   const now = useNow(60_000);
-  return html`<section><h2>What comes next</h2>
-    ${rises.length === 0 ? html`<p class="big">No rise ahead</p><p>The forecasts for the next day ask for no more pods than now.</p>`
+  return html`<section><h2>Largest floor increases ahead, in replicas</h2>
+    ${rises.length === 0 ? html`<p class="big">No increase planned</p><p>The forecasts for the next day raise no floor.</p>`
       : html`<ul>${rises.slice(0, 3).map(r => html`<li key=${format.componentName(r.component)}>
-          <span class="num">${format.near(format.instant(r.at), now, zone)}</span> <a href=${model.hash(r.component)}>${r.component.service}/${r.component.component}</a>${' '}<b class="num">at least ${r.to} pods</b>${r.mode !== 'Auto' && html` <${Badge} title="Nothing is written in this mode">${r.mode}<//>`}</li>`)}</ul>`}
+          <span class="num">${format.near(format.instant(r.at), now, zone)}</span> <a href=${model.hash(r.component)}>${r.component.service}/${r.component.component}</a>${' '}<b class="num">${r.from} → ${r.to}</b>${r.mode !== 'Auto' && html` <${Badge} title="In this mode, the floor is not written to the autoscaler.">${r.mode}<//>`}</li>`)}</ul>`}
   </section>`;
 }
 
@@ -55,14 +55,15 @@ function Trust({days = [], overview}) {
   const sums = days.map(d => (real ? d.auto : d.shadow)).filter(s => s.components > 0);
   const total = name => sums.reduce((n, s) => n + s[name], 0);
   const [alone, short] = ['shortMinutesAlone', 'shortMinutes'].map(total);
-  const span = sums.length === 1 ? 'on the last day' : `in the last ${sums.length} days`;
-  return html`<section><h2>Can it be trusted?</h2>
-    ${sums.length === 0 ? html`<p class="big">Nothing to judge yet</p>`
-      : alone + short === 0 ? html`<p class="big">No bad minute</p><p>The autoscalers alone had enough at any time ${span}.</p>`
+  const title = sums.length === 0 ? 'Recent days' : sums.length === 1 ? 'The last day with results' : `The last ${sums.length} days`;
+  return html`<section><h2>${title}${real || sums.length === 0 ? '' : ', if the mode had been Auto'}</h2>
+    ${sums.length === 0 ? html`<p class="big">No results yet</p>`
+      : alone + short === 0 ? html`<p class="big">No bad minutes</p><p>The autoscalers alone always had enough pods, too.</p>`
         : html`<p class="big">${short <= alone ? html`<b class="num">${format.percent(1 - short / alone)}</b> fewer bad minutes`
-          : html`<b class="num">${minutes(short - alone, 'more')}</b> than without floors`}</p>
-          <p>${short.toLocaleString('en')} instead of ${alone.toLocaleString('en')} ${span}${real ? '' : ', if floors were written'}. A short peak is let through if pods for it cost more.</p>`}
+          : html`<b class="num">${minutes(short - alone, 'more')}</b>`}</p>
+          <p>${insteadOf(short, alone)}.</p>`}
     <p>${overview.attention > 0
-      ? html`<a class="warn-text" href=${address.write('components', {show: 'attention'})}>${format.count(overview.attention, 'component')} ${overview.attention === 1 ? 'needs' : 'need'} attention</a>`
-      : 'No component needs attention.'} <a href="#/accuracy">How close the forecasts are</a></p></section>`;
+      ? html`<a class="warn-text" href=${address.write('components', {show: 'attention'})}>${format.count(overview.attention, 'workload')} ${overview.attention === 1 ? 'needs' : 'need'} attention</a>`
+      : 'No workload needs attention.'}</p>
+    <p><a href="#/accuracy">See the accuracy of the forecasts</a></p></section>`;
 }
