@@ -336,12 +336,13 @@ func (p *tab) accessible() {
 	}
 }
 
-// fits fails the test where the page is wider than what shows it.
+// fits fails the test where the page or a dialog is wider than what shows it.
 func (p *tab) fits() {
 	p.t.Helper()
 	var over []string
 	p.eval(`(() => {
-		const wide = document.documentElement.clientWidth;
+		const wide = document.documentElement.clientWidth, dialog = document.querySelector('dialog');
+		if (dialog?.scrollWidth > dialog?.clientWidth) return [dialog.outerHTML.slice(0, 160)];
 		if (document.documentElement.scrollWidth <= wide) return [];
 		return [...document.querySelectorAll('body *')].filter(e => e.getBoundingClientRect().right > wide + 1 && !e.closest('.scroll, .hidden')).slice(0, 5).map(e => e.outerHTML.slice(0, 160));
 	})()`, &over)

@@ -54,6 +54,7 @@ func TestSwitchMode(t *testing.T) {
 		p.sees(text)
 	}
 	p.accessible()
+	p.fits()
 	p.shoot("confirm-auto")
 	p.press(kb.Escape)
 	p.until("the dialog is closed", `!document.querySelector('dialog')`)
@@ -72,6 +73,7 @@ func TestSwitchMode(t *testing.T) {
 	p.click(switchOf(search.String()), "Off")
 	p.sees("self-scaling stops computing floors.")
 	p.sees("The floor of " + search.String() + " is ")
+	p.fits()
 	p.shoot("confirm-off")
 	p.click("dialog button", "Cancel")
 	p.until("the dialog is closed", `!document.querySelector('dialog')`)

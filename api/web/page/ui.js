@@ -119,9 +119,9 @@ export function Choice({label, options, value, onChoose, disabled, small, class:
 
 // Progress is a bar with its numbers. Where the total is not known the bar only
 // says that something goes on.
-export function Progress({done, total, label}) {
+export function Progress({done, total, label, unit}) {
   if (!total) return html`<progress aria-label=${label} />`;
-  return html`<span class="progress"><progress aria-label=${label} value=${done} max=${total} /><span class="num">${done}/${total}</span></span>`;
+  return html`<span class="progress"><progress aria-label=${label} value=${done} max=${total} /><span class="num">${done}/${total}${unit && ` ${unit}`}</span></span>`;
 }
 
 // Fact is a name and a value in a list of facts.

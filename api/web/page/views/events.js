@@ -22,7 +22,7 @@ const running = status => status.phase === 'RampingUp' || status.phase === 'Acti
 function Pods({status, name}) {
   const t = status.total;
   if (!t?.planned) return html`<span class="unknown">${format.unknown}</span>`;
-  if (running(status)) return html`<${Progress} done=${t.ready} total=${t.planned} label=${`Ready pods of ${name}`} /> <span class="unknown">Ready</span>`;
+  if (running(status)) return html`<${Progress} done=${t.ready} total=${t.planned} label=${`Ready pods of ${name}`} unit="Ready" />`;
   return html`<span class="num">from ${t.before} to ${t.planned}</span>`;
 }
 

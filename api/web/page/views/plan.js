@@ -61,7 +61,7 @@ export function Plan({namespace, close}) {
     <div class="plan">
       <label>Name <input type="text" required maxlength="63" placeholder="black-friday" ...${field('name')} /></label>
       <label>Namespace <input type="text" maxlength="63" placeholder="all namespaces" ...${field('namespace')} /></label>
-      <label>Labels (empty means all workloads) <input type="text" placeholder="tier=web" ...${field('labels')} /></label>
+      <label>Labels (empty selects all) <input type="text" placeholder="tier=web" ...${field('labels')} /></label>
       <label>Start (empty means now) <input type="datetime-local" ...${field('start')} /></label>
       <label>Duration, such as 90m or 3h <input type="text" required ...${field('duration')} /></label>
       <label>Ramp-up time <input type="text" placeholder=${form.start ? '10m' : 'none'} ...${field('rampUp')} /></label>

@@ -28,7 +28,7 @@ export function SignIn({retry, login, again}) {
     <label for="token">Token</label>
     <input id="token" type="password" autocomplete="off" value=${text} onInput=${e => setText(e.currentTarget.value)} />
     ${client.hasToken() && html`<p class="bad-text" role="alert">The token was not accepted. It may have expired, or lack the audience self-scaling.</p>`}
-    <p class="sub">The command <code>selfscale ui</code> opens this page without a token. Or create one for a ServiceAccount:
+    <p class="sub">The command <code>selfscale ui</code> opens this page without a token. To create one that can only read, run:
       <code class="command">kubectl -n self-scaling create token self-scaling-viewer --audience=self-scaling</code></p>
     <div class="dialog-actions"><button class="primary" type="submit" disabled=${text.trim() === ''}>Sign in</button></div>
   </form>`;
