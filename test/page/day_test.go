@@ -93,6 +93,12 @@ func TestOneFloorOverADay(t *testing.T) {
 	p.goTo("#/savings")
 	p.sees("Cost (EUR)")
 	p.shoot("day-savings")
+
+	// The picture of the README shows a workload with a clear daily pattern.
+	p.open(w.url + "#/components/-/crane/input2?range=6")
+	p.until("the charts are drawn", `document.querySelectorAll('.plot canvas').length === 2`)
+	p.settled()
+	p.shoot("readme")
 	p.quiet()
 }
 
