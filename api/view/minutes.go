@@ -62,6 +62,9 @@ func minutesOf(ctx context.Context, s *samples.Snapshot, c *wire.Component, shad
 	}
 	floor := p.Floor
 	if c.Policy.Mode == schemas.Shadow {
+		if err := learned.RestorePatterns(ctx, s, shadowed); err != nil {
+			return nil, err
+		}
 		floor = shadowFloors(p, shadowed)
 	}
 	const first = int(settling / time.Minute)

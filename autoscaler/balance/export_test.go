@@ -13,7 +13,7 @@ import (
 func Decided(start time.Time, minutes int, rows ...columnar.DecisionRow) ([]int32, error) {
 	var l Ledger
 	for i := range rows {
-		if err := l.add(context.Background(), nil, &rows[i]); err != nil {
+		if err := l.add(context.Background(), nil, &rows[i], nil); err != nil {
 			return nil, err
 		}
 	}

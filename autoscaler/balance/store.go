@@ -1,11 +1,13 @@
 package balance
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/self-scaling/self-scaling/internal/learned"
@@ -109,7 +111,8 @@ func (l *Ledger) read(ctx context.Context, store *artifact.Store, snapshot *samp
 				return err
 			}
 		}
-		err := forecasts.ScanDecisions(ctx, store, head, func(r columnar.DecisionRow) error { return l.add(ctx, store, &r) })
+		readPatterns := sync.OnceValues(func() (patterns, error) { return forecasts.Patterns(ctx, store, head) })
+		err := forecasts.ScanDecisions(ctx, store, head, func(r columnar.DecisionRow) error { return l.add(ctx, store, &r, readPatterns) })
 		switch schemas.CodeOf(err) {
 		case "", schemas.CodeNotFound, schemas.CodeCorrupt, schemas.CodeInvalidData: // the decision before it holds
 			l.newest = head.Number
@@ -163,8 +166,11 @@ func (l *Ledger) of(id schemas.ComponentID) *shadow {
 	return l.decided[id]
 }
 
-// add adds the floors of a decision, which is newer than those before.
-func (l *Ledger) add(ctx context.Context, store *artifact.Store, r *columnar.DecisionRow) error {
+// patterns are those of the decisions of one run.
+type patterns = map[schemas.ComponentID]*schemas.Pattern
+
+// add adds the floors of a decision, which is newer than those before. Only mode Shadow needs the patterns of its run.
+func (l *Ledger) add(ctx context.Context, store *artifact.Store, r *columnar.DecisionRow, readPatterns func() (patterns, error)) error {
 	var d struct {
 		Moves  schemas.Moves
 		Live   *schemas.Live
@@ -175,7 +181,12 @@ func (l *Ledger) add(ctx context.Context, store *artifact.Store, r *columnar.Dec
 			return schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", r.Component, err)
 		}
 	}
-	if d.Policy.Mode == schemas.Shadow {
+	if d.Policy.Mode == schemas.Shadow && d.Live != nil {
+		all, err := readPatterns()
+		if err != nil {
+			return err
+		}
+		d.Live.Rhythm.Pattern = cmp.Or(d.Live.Rhythm.Pattern, all[r.Component])
 		if err := l.weights.Attach(ctx, store, r.Component, d.Live); err != nil {
 			return err
 		}

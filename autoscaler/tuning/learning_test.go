@@ -70,7 +70,7 @@ func TestADecisionLeavesRegularBurstsToLiveFloors(t *testing.T) {
 		t.Fatalf("the floor is %d, without a controller %d, and during an event %d; want the burst in the last two only", d.MinReplicas, dead, event)
 	}
 	floor := new(live.Follower).Follow(d.Live, 2*time.Minute, readings[:len(readings)-44], now).Floor()
-	if floor.Replicas < 15 || !strings.HasPrefix(floor.Message, "a burst usually comes") {
+	if floor.Replicas < 15 || !strings.Contains(floor.Message, "a burst usually comes") {
 		t.Errorf("the live floor is %+v, want that of the burst", floor)
 	}
 }

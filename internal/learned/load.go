@@ -20,13 +20,19 @@ func Readings(l *samples.Load, start time.Time, ignored schemas.IgnoredPeriods, 
 	if l.Metric {
 		first = int(series.Measured().Start.Sub(start) / time.Minute)
 	}
-	out := make([]float64, len(l.Values))
-	for i, v := range l.Values {
-		if out[i] = float64(v); i < first {
-			out[i] = math.NaN()
-		}
+	out := widen(l.Values)
+	for i := range min(first, len(out)) {
+		out[i] = math.NaN()
 	}
 	return ignored.Blank(out, start, time.Minute)
+}
+
+func widen(values []float32) []float64 {
+	out := make([]float64, len(values))
+	for i, v := range values {
+		out[i] = float64(v)
+	}
+	return out
 }
 
 // Current says which components have weights of their own in an entry of the models.
@@ -49,7 +55,7 @@ func CurrentOf(number uint64, trained []models.Trained) Current {
 // Complete adds the pattern of some readings to the real-time floors of a component, and names its weights.
 func (c Current) Complete(id schemas.ComponentID, live *schemas.Live, leadTime time.Duration, start time.Time, readings []float64) {
 	if len(readings) > 0 {
-		live.Rhythm.Pattern = minute.NewHistory(start, readings, minute.Ahead(leadTime)).Pattern(live.Rhythm.Start.Add(schemas.DefaultStep))
+		live.Rhythm.Pattern = minute.NewHistory(start, readings, minute.Ahead(leadTime)).Pattern(patternStart(live))
 	}
 	if l := c.Learning[id]; l != nil && l.Trained() && l.Metric == live.Metric {
 		live.Models = c.Number

@@ -13,7 +13,8 @@ import (
 // Expiry has the ages from which a sweep deletes the results of runs. 0 keeps them for good. The newest
 // valid head of a pipeline always stays, with all its files.
 type Expiry struct {
-	// Forecasts is the age for the files of forecasts. Their heads stay for the decisions.
+	// Forecasts is the age for the files of forecasts, and for the patterns of real-time floors. Their heads
+	// stay for the decisions.
 	Forecasts time.Duration
 	// Decisions is the age for the heads of [schemas.ForecastsHead].
 	Decisions time.Duration
@@ -60,7 +61,7 @@ func (e Expiry) endsHead(p schemas.Pipeline, age time.Duration) bool {
 
 func (e Expiry) endsFile(f File, age time.Duration) bool {
 	table, _, _ := strings.Cut(f.Schema, ".")
-	return (table == "forecasts" || table == "metricforecasts") && beyond(age, e.Forecasts)
+	return (table == "forecasts" || table == "metricforecasts" || table == "patterns") && beyond(age, e.Forecasts)
 }
 
 func beyond(age, limit time.Duration) bool { return limit > 0 && age > limit }

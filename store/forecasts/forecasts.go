@@ -2,7 +2,8 @@
 // head to the pipeline [schemas.ForecastsHead], with the forecasts and the decisions as
 // Parquet. The forecasts of metrics are in files of their own. Nothing is overwritten, so
 // that each forecast can later be compared with the usage. A sweep deletes the forecasts of
-// a head long before its decisions, see [artifact.Expiry].
+// a head long before its decisions, see [artifact.Expiry]. The patterns of real-time
+// floors go with the forecasts: see [Patterns].
 //
 // Before a run applies its decisions, [Writer.Record] commits them to the pipeline
 // [schemas.DecisionsHead]. That pipeline accepts no run that is older than the newest
@@ -155,14 +156,14 @@ func (w *Writer) flush(ctx context.Context, p *part) error {
 	}
 	data, err := p.file.Close()
 	if err == nil {
-		err = put(ctx, w.store, &w.manifest, w.now, artifact.FileMeta{Schema: p.schema, Rows: int64(p.rows), First: p.first, Last: p.newest}, data)
+		err = put(ctx, w.store, &w.manifest, w.now, ext, artifact.FileMeta{Schema: p.schema, Rows: int64(p.rows), First: p.first, Last: p.newest}, data)
 	}
 	*p = part{schema: p.schema}
 	return err
 }
 
 // put stores a file of a set and adds it to the set's manifest.
-func put(ctx context.Context, store *artifact.Store, m *artifact.Manifest, now time.Time, meta artifact.FileMeta, data []byte) error {
+func put(ctx context.Context, store *artifact.Store, m *artifact.Manifest, now time.Time, ext string, meta artifact.FileMeta, data []byte) error {
 	meta.From, meta.To = m.From, m.To
 	f, err := store.PutFile(ctx, kind, now, ext, data, meta)
 	m.Files = append(m.Files, f)
@@ -173,11 +174,15 @@ func putDecisions(ctx context.Context, store *artifact.Store, m *artifact.Manife
 	if len(decisions) == 0 {
 		return nil
 	}
+	decisions, patterns := splitPatterns(decisions)
+	if err := putPatterns(ctx, store, m, now, patterns); err != nil {
+		return err
+	}
 	data, err := columnar.EncodeDecisions(decisions)
 	if err != nil {
 		return err
 	}
-	return put(ctx, store, m, now, artifact.FileMeta{Schema: decisionsSchema, Rows: int64(len(decisions))}, data)
+	return put(ctx, store, m, now, ext, artifact.FileMeta{Schema: decisionsSchema, Rows: int64(len(decisions))}, data)
 }
 
 // Forecasts returns the number of added forecasts.
@@ -244,6 +249,9 @@ func read(ctx context.Context, store *artifact.Store, head artifact.Head, parts 
 		if err != nil {
 			return Set{}, err
 		}
+	}
+	if err := attachPatterns(ctx, store, head, s.Decisions); err != nil {
+		return Set{}, err
 	}
 	// The files of a manifest are sorted by their keys, which are hashes.
 	resources := schemas.Resources()

@@ -77,7 +77,7 @@ func (w *Writer) Record(ctx context.Context, newest *Record, decisions []schemas
 // decisions.
 func (r *Record) Publish(ctx context.Context, store *artifact.Store, decisions []schemas.Decision) (artifact.Outcome, error) {
 	m := r.head.Manifest
-	m.Files = slices.DeleteFunc(slices.Clone(m.Files), func(f artifact.File) bool { return f.Schema == decisionsSchema })
+	m.Files = slices.DeleteFunc(slices.Clone(m.Files), func(f artifact.File) bool { return f.Schema == decisionsSchema || f.Schema == patternsSchema })
 	if err := putDecisions(ctx, store, &m, r.Now, decisions); err != nil {
 		return 0, err
 	}

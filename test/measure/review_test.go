@@ -51,7 +51,7 @@ func TestReview(t *testing.T) {
 	}
 	ctx := t.Context()
 	env := jobs.Env{Store: artifact.New(membucket.New(nil), artifact.Options{}), Log: slog.New(slog.DiscardHandler), Run: "yesterday", Now: night.Add(-day)}
-	cluster, decide := newHundred(t)
+	cluster, decide := newHundred(t, false)
 	check(t, collector.New(cluster, collector.Options{Backfill: 27 * day})(ctx, env))
 	check(t, decide(ctx, env))
 	env.Run, env.Now = "today", night

@@ -26,6 +26,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
 	"github.com/self-scaling/self-scaling/forecast/train"
+	"github.com/self-scaling/self-scaling/internal/learned"
 	"github.com/self-scaling/self-scaling/jobs"
 	"github.com/self-scaling/self-scaling/jobs/collector"
 	"github.com/self-scaling/self-scaling/jobs/dataset"
@@ -36,7 +37,9 @@ import (
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/artifact/filebucket"
 	"github.com/self-scaling/self-scaling/store/daily"
+	"github.com/self-scaling/self-scaling/store/datasets"
 	"github.com/self-scaling/self-scaling/store/forecasts"
+	"github.com/self-scaling/self-scaling/store/models"
 	"github.com/self-scaling/self-scaling/test/footprint"
 	"github.com/self-scaling/self-scaling/workflows"
 	"github.com/self-scaling/self-scaling/workflows/record"
@@ -44,7 +47,7 @@ import (
 
 var (
 	storeDays   = flag.Int("store-days", 1, "days that TestStoreSize simulates; after 35, only the balances grow")
-	storeQuick  = flag.Bool("store-quick", false, "forecast once a day and review once a week; the runs between store those results again, for their own times")
+	storeQuick  = flag.Bool("store-quick", false, "review and train once, and forecast once a day; other runs store those results again for their own times, unless they would expire two days before the end")
 	storeFolder = flag.String("store-folder", "", "empty folder in which TestStoreSize leaves its store")
 )
 
@@ -130,12 +133,15 @@ func kibibytes(folder string) (map[string]int64, error) {
 	})
 }
 
-// newHundred returns the cluster, and the step that decides about it.
-func newHundred(t *testing.T) (hundred, jobs.Func) {
+// newHundred returns the cluster, and the step that decides about it. Live allows real-time floors.
+func newHundred(t *testing.T, live bool) (hundred, jobs.Func) {
 	profile, err := autoscaler.Profile("default")
 	check(t, err)
 	cluster := hundred{autoscaler.OnePolicy(schemas.DefaultPolicy())}
 	cluster.Mode, cluster.MaxReplicas = schemas.Auto, 100
+	if live {
+		cluster.CPUUtilizationFrom = "HorizontalPodAutoscaler/part"
+	}
 	return cluster, inference.New(inference.Config{Framework: autoscaler.Only(profile, cluster), Catalog: func(context.Context) (inference.Catalog, error) { return cluster, nil }})
 }
 
@@ -152,6 +158,9 @@ func repeat(t *testing.T, env jobs.Env, set forecasts.Set) {
 		for k := range d.Moves {
 			d.Moves[k].From = d.Moves[k].From.Add(env.Now.Sub(d.Time))
 		}
+		if d.Live != nil {
+			d.Live.Rhythm.Start = d.Live.Rhythm.Start.Add(env.Now.Sub(d.Time))
+		}
 		d.Run, d.Time, d.Applied = env.Run, env.Now, false
 	}
 	r, _, err := w.Record(ctx, &forecasts.Record{}, set.Decisions, nil)
@@ -161,6 +170,38 @@ func repeat(t *testing.T, env jobs.Env, set forecasts.Set) {
 	}
 	_, err = r.Publish(ctx, env.Store, set.Decisions)
 	check(t, err)
+}
+
+// repeatModel stores the newest model of a shard and its weights as the trainer stores new ones.
+func repeatModel(t *testing.T, env jobs.Env) {
+	ctx := t.Context()
+	trained, head, err := models.Latest(ctx, env.Store)
+	check(t, err)
+	model := trained[slices.IndexFunc(trained, func(m models.Trained) bool { return m.Shard == env.Shard })]
+	model.Model.To = env.Now
+	weights, err := learned.Read(ctx, env.Store, head, artifact.Span{})
+	check(t, err)
+	files, err := weights.Put(ctx, env.Store, env.Now)
+	check(t, err)
+	data, err := datasets.Manifest(ctx, env.Store, env.Run, env.Shard)
+	check(t, err)
+	input, err := data.Input()
+	check(t, err)
+	_, err = models.WriteWith(ctx, env.Store, env.Run, env.Version, model, []artifact.Input{input}, files)
+	check(t, err)
+}
+
+// realTimeFloors counts the decisions that have real-time floors with a pattern, and those of them that have trained weights.
+func realTimeFloors(decisions []schemas.Decision) (all, trained int) {
+	for i := range decisions {
+		if l := decisions[i].Live; l != nil && l.Rhythm.Pattern != nil {
+			all++
+			if l.Models > 0 {
+				trained++
+			}
+		}
+	}
+	return all, trained
 }
 
 // TestStoreSize runs the steps of an installation with the default schedules and retention. The heap has what a
@@ -175,21 +216,31 @@ func TestStoreSize(t *testing.T) {
 	defer shown.Close()
 	keep := artifact.DefaultSweepOptions()
 	keep.Expiry = artifact.DefaultExpiry()
-	cluster, decide := newHundred(t)
+	cluster, decide := newHundred(t, true)
 	training := train.DefaultOptions()
 	training.Fit.Epochs, training.Examples = 1, training.Examples/32 // a better model is no larger
 	var ledger balance.Ledger
 	var set forecasts.Set
 	var today daily.Table
 	backfill := 28 * day
-	for end := clock.Now().AddDate(0, 0, *storeDays); !clock.Now().After(end); clock.Step(schemas.DefaultStep) {
+	end := night.AddDate(0, 0, *storeDays)
+	expires := func(age time.Duration) bool { return end.Sub(clock.Now()) > age+2*day }
+	for ; !clock.Now().After(end); clock.Step(schemas.DefaultStep) {
 		now := clock.Now()
 		since := now.Sub(now.Truncate(day))
+		if *storeQuick && since > 0 && expires(max(keep.Expiry.Decisions, keep.Runs)) {
+			backfill = day + time.Hour
+			continue
+		}
 		env := jobs.Env{Store: store, Log: slog.New(slog.DiscardHandler), Run: now.Format("cycle-2006-01-02T150405Z"), Now: now, Version: "test"}
 		check(t, collector.New(cluster, collector.Options{Backfill: backfill})(ctx, env))
 		backfill = 0
 		if *storeQuick && since != 12*time.Hour && set.Run != "" {
-			repeat(t, env, set)
+			repeated := set
+			if expires(keep.Expiry.Forecasts) {
+				repeated.Forecasts = nil
+			}
+			repeat(t, env, repeated)
 		} else {
 			check(t, decide(ctx, env))
 			set, _, err = forecasts.Latest(ctx, store)
@@ -204,7 +255,8 @@ func TestStoreSize(t *testing.T) {
 			check(t, daily.WriteToday(ctx, store, "test", today))
 			continue
 		}
-		if *storeQuick && now.Weekday() != time.Tuesday {
+		repeats := *storeQuick && now.After(night)
+		if repeats {
 			table, err := tuning.NewestTable(ctx, store, now)
 			check(t, err)
 			table.Day = now.Add(-day)
@@ -215,12 +267,20 @@ func TestStoreSize(t *testing.T) {
 		shards, err := dataset.Build(ctx, dataset.Options{}, env)
 		check(t, err)
 		for _, env.Shard = range append(shards, "") {
+			if repeats && env.Shard != "" {
+				repeatModel(t, env)
+				continue
+			}
 			check(t, trainer.New(trainer.Config{Options: training, Commit: env.Shard == ""})(ctx, env))
 		}
 
 		size, err := kibibytes(folder) // which is largest before the sweep
 		check(t, err)
-		t.Logf("%s: heap %d KiB, store %v", now.Format(time.DateOnly), footprint.Live()>>10, size)
+		live, trained := realTimeFloors(set.Decisions)
+		t.Logf("%s: heap %d KiB, %d real-time floors, %d with trained weights, store %v", now.Format(time.DateOnly), footprint.Live()>>10, live, trained, size)
+		if now.Equal(end) && live < len(set.Decisions)*4/5 {
+			t.Errorf("%d of %d components have real-time floors, want most, because these need the most room", live, len(set.Decisions))
+		}
 		if size["all"] > 600<<10 {
 			t.Errorf("the store has %d MiB, want at most 600", size["all"]>>10)
 		}
