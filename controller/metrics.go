@@ -23,6 +23,7 @@ type Metrics struct {
 
 	componentCount *prometheus.GaugeVec
 	conflicts      *prometheus.GaugeVec
+	unapplied      *prometheus.GaugeVec
 	floors         *prometheus.GaugeVec
 	omitted        *prometheus.GaugeVec
 	floorReleases  *prometheus.CounterVec
@@ -84,6 +85,7 @@ func NewMetrics(limit int) *Metrics {
 	m.lastTurn = gauge("controller_last_turn_timestamp_seconds", "When a task last ended a turn without an error.", "task")
 
 	m.componentCount = gauge("components", "Components that were found, by mode; unknown where their policy cannot be followed.", "mode")
+	m.unapplied = gauge("floors_not_applied", "Workloads in mode Auto whose autoscaler is below the floor that was computed for it.")
 	m.conflicts = gauge("components_in_conflict", "Components that are left alone because somebody else owns their number of replicas.")
 	m.floors = gauge("floors", "Floors in force.")
 	m.omitted = gauge("components_without_series", "Components beyond the limit of those that have series of their own.")
@@ -168,7 +170,7 @@ func seconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }
 // observe updates the metrics of components.
 func (m *Metrics) observe(states []State, now time.Time) {
 	modes := map[string]int{"Off": 0, "Shadow": 0, "Auto": 0, "unknown": 0}
-	conflicts, floors := 0, 0
+	conflicts, floors, unapplied := 0, 0, 0
 	var single []prometheus.Metric
 	for i := range states {
 		s := &states[i]
@@ -182,6 +184,9 @@ func (m *Metrics) observe(states []State, now time.Time) {
 		}
 		if s.Floor != nil {
 			floors++
+		}
+		if s.Unapplied != "" {
+			unapplied++
 		}
 		if x := s.Shortage; x != nil { // also beyond the limit, because an alert depends on it
 			single = append(single, prometheus.MustNewConstMetric(m.shortfall, prometheus.GaugeValue, float64(x.Replicas-x.Allowed), s.ID.Namespace, s.ID.Service, s.ID.Component))
@@ -211,6 +216,7 @@ func (m *Metrics) observe(states []State, now time.Time) {
 	for mode, n := range modes {
 		m.componentCount.WithLabelValues(mode).Set(float64(n))
 	}
+	m.unapplied.WithLabelValues().Set(float64(unapplied))
 	m.conflicts.WithLabelValues().Set(float64(conflicts))
 	m.floors.WithLabelValues().Set(float64(floors))
 	m.omitted.WithLabelValues().Set(float64(max(0, len(states)-m.limit)))

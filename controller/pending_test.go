@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/prometheus/common/expfmt"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -27,8 +29,9 @@ import (
 // expires at 13:00, and a target of 80 % in place of 70 %.
 type shop struct {
 	*world
-	server *clustertest.Server
-	client *kube.Client
+	server  *clustertest.Server
+	client  *kube.Client
+	metrics *controller.Metrics
 
 	mu       sync.Mutex
 	frozen   string         // the HPA that refuses every change
@@ -36,7 +39,7 @@ type shop struct {
 }
 
 func newShop(t *testing.T) *shop {
-	s := &shop{server: clustertest.New(t, clustertest.Kinds()...), attempts: map[string]int{}}
+	s := &shop{server: clustertest.New(t, clustertest.Kinds()...), attempts: map[string]int{}, metrics: controller.NewMetrics(0)}
 	s.setMode("Auto")
 	for _, name := range []string{"db", "web"} {
 		s.server.Load("kubectl", strings.ReplaceAll(tunedWorkload, "NAME", name))
@@ -59,6 +62,7 @@ func newShop(t *testing.T) *shop {
 		t.Fatal(err)
 	}
 	s.world = newWorld(t, func(c *controller.Config) {
+		c.Metrics = s.metrics
 		c.Cluster = clusterstate.New(s.client, clusterstate.Options{Clock: c.Clock})
 	})
 	return s
@@ -101,6 +105,14 @@ func (s *shop) ready() string {
 	return fmt.Sprint(c.Status, " ", c.Reason, ": ", c.Message)
 }
 
+// notApplied returns the series that the alert SelfScalingFloorsNotWritten reads.
+func (s *shop) notApplied() string {
+	text, err := testutil.CollectAndFormat(s.metrics, expfmt.TypeTextPlain, "selfscaling_floors_not_applied")
+	s.must(err)
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	return lines[len(lines)-1]
+}
+
 const scaled = "True Scaled: every workload in mode Auto has its floor, or needs none"
 
 func TestTheControllerWritesWhatARunCouldNot(t *testing.T) {
@@ -118,12 +130,14 @@ func TestTheControllerWritesWhatARunCouldNot(t *testing.T) {
 	same(t, "the HPA that accepts its floor, with the user's target", "6 70", s.values("web"))
 	same(t, "attempts at the other one in a minute", 6, s.attempts["db"])
 	same(t, "Ready", "False FloorNotApplied: db: the floor of 6 is not on the autoscaler: timeout", s.ready())
+	same(t, "the series of the alert", "selfscaling_floors_not_applied 1", s.notApplied())
 
 	s.frozen = ""
 	s.at("12:02")
 	s.turn("pending")
 	same(t, "the other one after the freeze", "6 70", s.values("db"))
 	same(t, "Ready", scaled, s.ready())
+	same(t, "the series of the alert", "selfscaling_floors_not_applied 0", s.notApplied())
 
 	clear(s.attempts)
 	s.told()
