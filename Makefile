@@ -14,7 +14,7 @@ GORELEASER := github.com/goreleaser/goreleaser/v2@v2.17.0
 TAGS := apiserver,closedloop,compat,demo,e2e,gitops,load,measure,minio,nginx,page,prometheus,release,report,schemathesis
 
 # The modules that make lint checks.
-LINTED ?= . test/gitops charts/images
+LINTED ?= . test/gitops charts/images test/page
 
 # Where the demonstration writes, and how long each fuzz target runs.
 OUT ?= selfscale-demo

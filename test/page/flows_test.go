@@ -21,7 +21,6 @@ var (
 	images = schemas.ComponentID{Namespace: "shop", Service: "catalogue", Component: "images"}  // Shadow
 	search = schemas.ComponentID{Namespace: "shop", Service: "catalogue", Component: "search"}  // Auto
 	reader = schemas.ComponentID{Namespace: "payments", Service: "ledger", Component: "reader"} // Off
-	writer = schemas.ComponentID{Namespace: "payments", Service: "ledger", Component: "writer"} // Auto
 )
 
 // switchOf selects the buttons of a component's or a service's mode.
