@@ -72,7 +72,7 @@ var ours = map[string][]string{
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/calendar", "forecast/pretrained"},
 	"autoscaler/balance":           {"schemas", "internal/startup", "internal/learned", "internal/floor", "schemas/columnar", "autoscaler/framework", "autoscaler/internal/budget", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "store/..."},
 	"autoscaler/internal":          {"schemas"},
-	"autoscaler/live":              {"schemas", "autoscaler/internal/incident", "internal/minute", "autoscaler/replicas", "forecast/nowcast"},
+	"autoscaler/live":              {"schemas", "autoscaler/internal/flatness", "autoscaler/internal/incident", "internal/minute", "autoscaler/replicas", "forecast/nowcast"},
 	"autoscaler/tuning":            {"schemas", "internal/startup", "internal/learned", "internal/minute", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
 	"internal/startup":   {"schemas"},

@@ -20,7 +20,8 @@ import (
 const catchUp = 3 * time.Hour
 
 // Charge sets the budget account of each candidate: that of its previous decision, with the minutes up to
-// an end. The candidates must be sorted. Choices has their nightly choices, as far as there are any.
+// an end. A low reserve lowers the price of its live floors. The candidates must be sorted.
+// Choices has their nightly choices, as far as there are any.
 func Charge(ctx context.Context, s *samples.Snapshot, candidates []*framework.Candidate, choices map[schemas.ComponentID]*schemas.Choice, end time.Time) error {
 	ids, from := make([]schemas.ComponentID, len(candidates)), end
 	for i, k := range candidates {
@@ -111,6 +112,10 @@ func (p *Past) Charge(k *framework.Candidate, c *schemas.Choice) {
 	a.Surplus, a.MaxReplicas = costs.surplus, budget.MaxReplicas(&a, costs.lasting)
 	for _, v := range []*float64{&a.Reserve, &a.Recent, &a.Usual, &a.Quietest, &a.Hottest.Cores} {
 		*v = math.Round(1000**v) / 1000 // each decision stores them
+	}
+	if share := budget.PriceShare(&a); share < 1 && k.Live != nil {
+		k.Live.Price *= share
+		a.LimitedAt = end
 	}
 	k.Budget = &a
 }

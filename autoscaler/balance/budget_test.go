@@ -68,3 +68,17 @@ func TestThePodsOfAnEventAreOutsideTheBudget(t *testing.T) {
 		}
 	}
 }
+
+// A full reserve has 3,528 pod-minutes here.
+func TestALowReserveLowersThePriceOfLiveFloors(t *testing.T) {
+	end := time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC)
+	for reserve, want := range map[float64]float64{3500: 300, 1500: 300, 1300: 150, 600: 75} {
+		before := schemas.BudgetAccount{Until: end, Share: .5, Reserve: reserve, Recent: 10, Usual: 10, Quietest: 10, QuietestAt: end, Minutes: 24 * 60}
+		policy := schemas.DefaultPolicy()
+		k := framework.Candidate{Policy: policy, Live: &schemas.Live{Price: 300}, Previous: &schemas.Decision{Time: end, Policy: policy, Budget: &before}}
+		(&balance.Past{Start: end}).Charge(&k, nil)
+		if said := k.Budget.LimitedAt.Equal(end); k.Live.Price != want || said != (want < 300) {
+			t.Errorf("with a reserve of %v, the price is %v, and that it is limited is said: %t; want the price %v", reserve, k.Live.Price, said, want)
+		}
+	}
+}

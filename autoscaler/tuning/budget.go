@@ -23,9 +23,19 @@ type spending struct {
 	account schemas.BudgetAccount
 	period  budget.Period
 	most    int32
-	// limited says for each day whether the budget has kept a floor down.
-	limited []bool
+	// priceShare is that of [budget.PriceShare].
+	priceShare float64
+	limited    []limitation // the strongest one of each day
 }
+
+// limitation says how the budget has held floors back.
+type limitation int
+
+const (
+	notLimited limitation = iota
+	lowerPrice            // live floors had a share of their price
+	cut                   // a floor was kept down, or floors paused
+)
 
 // spendingOf returns a new account for a replay with a setting.
 func (r *Review) spendingOf(s setting) (*spending, error) {
@@ -39,14 +49,18 @@ func (r *Review) spendingOf(s setting) (*spending, error) {
 	w := &r.past.Workload
 	return &spending{
 		share: cmp.Or(s.budget, r.past.budget()), lasting: w.MemoryBlocks(), least: w.MinReplicas, alone: r.alone,
-		most: schemas.MaxReplicas, limited: make([]bool, r.days),
+		most: schemas.MaxReplicas, priceShare: 1, limited: make([]limitation, r.days),
 	}, nil
+}
+
+func (s *spending) note(minute int, l limitation) {
+	s.limited[minute/minutesADay] = max(s.limited[minute/minutesADay], l)
 }
 
 // limit returns what the budget allows of a floor in a minute.
 func (s *spending) limit(minute int, floor int32) int32 {
 	if floor > s.most {
-		s.limited[minute/minutesADay] = true
+		s.note(minute, cut)
 	}
 	return min(floor, s.most)
 }
@@ -60,8 +74,9 @@ func (s *spending) count(minute int, m *replay.Minute, scheduled int32) {
 		s.period.End = m.Start.Add(time.Minute)
 		budget.Count(&s.account, s.share, s.period)
 		s.period, s.most = budget.Period{}, max(s.least, budget.MaxReplicas(&s.account, s.lasting))
+		s.priceShare = budget.PriceShare(&s.account)
 		if s.account.Exhausted {
-			s.limited[minute/minutesADay] = true
+			s.note(minute, cut)
 		}
 	}
 }

@@ -3,8 +3,10 @@ package tuning
 import (
 	"context"
 	"math"
+	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/internal/flatness"
 	"github.com/self-scaling/self-scaling/autoscaler/live"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -14,13 +16,17 @@ import (
 const (
 	// refutes is the multiple of a plateau at which pods show that it was no ceiling.
 	refutes = 1.05
+	// comparedFor is the time after a plateau in which more pods can show that it was none: see [flatTotal].
+	// Later, a load may pass the same total by chance.
+	comparedFor = 30 * time.Minute
 	// plateauLasts is the time for which a plateau holds otherwise.
 	plateauLasts = (Days + 1) * day
 )
 
 // Plateaus returns the components whose pods have gone flat under a raised target (see
 // [live.Plateau]), from the decisions before and the usage up to an end. A plateau stays for a week,
-// or until the pods exceed it. After that week, the nightly choice knows nothing from before it.
+// or until the pods exceed it, or more pods use the same total. After that week,
+// the nightly choice knows nothing from before it.
 func Plateaus(ctx context.Context, s *samples.Snapshot, before []schemas.Decision, end time.Time) (map[schemas.ComponentID]*schemas.Level, error) {
 	var ids []schemas.ComponentID // decisions are in the order of components
 	for i := range before {
@@ -62,9 +68,10 @@ type plateauWatch struct {
 	request float64   // cores
 	from    time.Time // since when the target is raised
 
-	shares []float64
-	level  *schemas.Level // nil while there is no plateau
-	above  int            // minutes that refute it
+	shares, totals []float64
+	level          *schemas.Level // nil while there is no plateau
+	flat           flatTotal      // the zero value if the minutes of the plateau were not seen
+	above, spread  int            // minutes that refute it in either way
 }
 
 // add takes the cores that some Ready pods use together.
@@ -73,17 +80,55 @@ func (w *plateauWatch) add(cpu float64, ready int32, at time.Time) {
 	if ready <= 0 {
 		share = math.NaN()
 	}
-	w.shares = append(w.shares, share)
-	switch {
-	case w.level == nil && !at.Before(w.from):
+	w.shares, w.totals = append(w.shares, share), append(w.totals, cpu)
+	if w.level == nil && !at.Before(w.from) {
 		if flat, ok := live.Plateau(w.policy, w.shares); ok {
-			w.level, w.above = &schemas.Level{Cores: flat * w.request, At: at}, 0
-		}
-	case w.level != nil && at.After(w.level.At) && share*w.request > refutes*w.level.Cores:
-		if w.above++; w.above == sightings {
-			w.level = nil
+			w.level = &schemas.Level{Cores: flat * w.request, At: at}
 		}
 	}
+	if w.level == nil || at.Before(w.level.At) {
+		return
+	}
+	if at.Equal(w.level.At) {
+		w.flat, w.above, w.spread = flatTotalOf(w.totals, ready), 0, 0
+		return
+	}
+	if share*w.request > refutes*w.level.Cores {
+		w.above++
+	}
+	if at.Sub(w.level.At) <= comparedFor && w.flat.spreadOver(cpu, ready) {
+		w.spread++
+	} else {
+		w.spread = 0
+	}
+	if w.above == sightings || w.spread == sightings {
+		w.level = nil
+	}
+}
+
+// flatTotal is the range of cores that the pods of a plateau have used together. Pods that are stuck leave work
+// undone, so that the total rises as soon as there are more of them. If it stays, the load itself is flat.
+type flatTotal struct {
+	low, high float64
+	pods      int32
+}
+
+// flatTotalOf returns the range of a plateau that ends with the last of some totals. It is a little wider than
+// the readings were, because a few of them do not show their whole range.
+func flatTotalOf(totals []float64, pods int32) flatTotal {
+	const rounding = 1e-4
+	last := flatness.Last(totals)
+	if last == nil {
+		return flatTotal{}
+	}
+	low, high := slices.Min(last), slices.Max(last)
+	slack := (high-low)/2 + rounding*high
+	return flatTotal{low - slack, high + slack, pods}
+}
+
+// spreadOver reports whether more pods use the same total, so that each of them is clearly below the plateau.
+func (f flatTotal) spreadOver(cpu float64, ready int32) bool {
+	return f.low <= cpu && cpu <= f.high && cpu*float64(f.pods) < f.low*float64(ready)
 }
 
 // override returns how a replay sets the target and the window of a setting. As in an installation, they are

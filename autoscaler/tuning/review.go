@@ -36,7 +36,7 @@ type Review struct {
 	made     *made
 	withLive map[setting][]int32 // live floors
 	done     map[setting][]replay.Totals
-	limited  map[setting][]bool        // by day: the budget has kept a floor down
+	limited  map[setting][]limitation  // by day
 	severe   map[setting][]int         // by day: see [severity]
 	alone    []float64                 // the pods of each minute under the autoscaler alone
 	walked   map[Price]*schemas.Choice // for the last day
@@ -60,7 +60,7 @@ func (p *Past) Review(from time.Time) *Review {
 func newReview(p *Past, start time.Time, m *made) *Review {
 	return &Review{
 		past: p, start: start, days: int(p.End.Sub(start) / day), made: m,
-		withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, limited: map[setting][]bool{}, severe: map[setting][]int{}, walked: map[Price]*schemas.Choice{},
+		withLive: map[setting][]int32{}, done: map[setting][]replay.Totals{}, limited: map[setting][]limitation{}, severe: map[setting][]int{}, walked: map[Price]*schemas.Choice{},
 	}
 }
 
@@ -122,23 +122,39 @@ func (r *Review) under(s setting, scheduled []int32, each func(*replay.Minute)) 
 	}
 	r.limited[s] = spent.limited
 	now, counted := 0, r.past.Ignored.Blank(r.alone, r.start, time.Minute)
+	var liveErr error
+	liveAt := func(minute int) int32 {
+		if s.live == 0 || spent.priceShare == 1 {
+			return live[minute]
+		}
+		cheaper, err := r.liveFloors(setting{live: s.live * Price(spent.priceShare)})
+		if err != nil {
+			liveErr = err
+			return 0
+		}
+		spent.note(minute, lowerPrice)
+		return cheaper[minute]
+	}
 	_, err = replay.RunFunc(replay.Config{}, &w, r.override(s), r.start, len(planned), func(minute int) (int32, int32) {
 		now = minute
 		if math.IsNaN(counted[now]) {
 			return scheduled[now], 0
 		}
-		return max(scheduled[now], spent.limit(now, min(planned[now], w.MaxReplicas))), spent.limit(now, live[now])
+		return max(scheduled[now], spent.limit(now, min(planned[now], w.MaxReplicas))), spent.limit(now, liveAt(now))
 	}, func(m *replay.Minute) {
 		spent.count(now, m, scheduled[now])
 		each(m)
 	})
-	return err
+	return cmp.Or(err, liveErr)
 }
 
-// limitedIn reports whether the budget has kept a floor of a replayed setting down in the days before an end.
-func (r *Review) limitedIn(s setting, end time.Time) bool {
+// limitedIn returns how the budget has held back the floors of a replayed setting in the days before an end.
+func (r *Review) limitedIn(s setting, end time.Time) limitation {
 	days, last := r.limited[s], int(end.Sub(r.start)/day)
-	return days != nil && slices.Contains(days[last-Days:last], true)
+	if days == nil {
+		return notLimited
+	}
+	return slices.Max(days[last-Days : last])
 }
 
 // Minutes replays the review with the setting of an outcome and calls each for every minute,

@@ -52,9 +52,11 @@ func (p Price) of(hours float64, starts, short int, minute float64) float64 {
 const (
 	day         = 24 * time.Hour
 	minutesADay = 24 * 60
-	// margin is the share of the cost by which a floor must be better than none, and another
-	// target better than the present one.
+	// margin is the share of the cost by which another target must be better than the present one.
 	margin = .01
+	// floorMargin is the same for a floor beside the user's own settings. It is smaller, because a
+	// floor that turns out to be needless costs little and causes no bad minute.
+	floorMargin = .003
 	// few is the number of minutes in a week that a setting may be short for longer than the
 	// autoscaler alone.
 	few = 4
@@ -277,7 +279,7 @@ type search struct {
 	price  Price
 	ladder []setting // the floors that are tried
 	budget float64   // 0 for that of the past
-	// limited says that the budget has kept down a floor that was tried.
+	// limited says that the budget has held back a floor that was tried.
 	limited bool
 }
 
@@ -337,16 +339,19 @@ func (s *search) deepens(x setting) bool {
 // best returns the best floor with one of the settings, or least if none is clearly better.
 func (s *search) best(least schemas.Outcome, among []setting) (schemas.Outcome, error) {
 	limit := s.cost(&least) * (1 - margin)
+	if slices.Equal(among, []setting{s.review.past.own()}) {
+		limit = s.cost(&least) * (1 - floorMargin)
+	}
 	try := func(x setting) (schemas.Outcome, error) {
 		if x != s.review.past.own() {
 			x.budget = s.budget
 		}
 		o, err := s.review.outcome(x, s.end)
 		limited := s.review.limitedIn(x, s.end)
-		s.limited = s.limited || limited
-		// Another target or window is given back as soon as floors are limited.
+		s.limited = s.limited || limited != notLimited
+		// Another target or window is given back as soon as floors are cut.
 		tuned := x.target != s.alone.Target || x.stabilization != 0
-		if c := s.cost(&o); err == nil && c < limit && s.allows(&o) && !(tuned && (limited || s.deepens(x))) {
+		if c := s.cost(&o); err == nil && c < limit && s.allows(&o) && !(tuned && (limited == cut || s.deepens(x))) {
 			least, limit = o, c
 		}
 		return o, err

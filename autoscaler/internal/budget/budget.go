@@ -34,6 +34,8 @@ const (
 	// empty is the share of a full reserve below which floors pause, and refilled that from which they
 	// return. Living from hand to mouth would buy floors that are too low for any peak.
 	empty, refilled = 0.1, 0.5
+	// low is the share of a full reserve below which real-time floors economize, see [PriceShare].
+	low = 0.4
 )
 
 // Period is some minutes that follow each other. Alone is their pod-minutes under the autoscaler alone,
@@ -100,6 +102,18 @@ func income(a *schemas.BudgetAccount) float64 {
 func capacity(a *schemas.BudgetAccount) float64 {
 	pods := a.Share * a.Quietest
 	return max(leastReserve, week*((1-margin)*pods-allowed(pods)))
+}
+
+// PriceShare returns the share of their price at which real-time floors buy pods. As the reserve runs low, it
+// goes to the minutes that most likely need it. Otherwise it would run out, and no minute would have a floor.
+func PriceShare(a *schemas.BudgetAccount) float64 {
+	switch left := a.Reserve / capacity(a); {
+	case a.Minutes == 0 || left >= low:
+		return 1
+	case left >= low/2:
+		return .5
+	}
+	return .25
 }
 
 // MaxReplicas returns the highest floor that an account pays for. Lasting means that the autoscaler will not
