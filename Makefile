@@ -193,7 +193,7 @@ e2e-manual: ## run the helm, kubectl, argo and curl lines of the manual, in each
 	@$(MAKE) cluster
 	ARGO='$(ARGO)' $(E2E) -run '^TestManual'
 
-e2e-tutorials: ## follow both tutorials as they are written, through make install and selfscale ui (at most 30 minutes)
+e2e-tutorials: ## follow both tutorials as they are written, through make install and selfscale ui (about 20 minutes)
 	@$(MAKE) cluster
 	ARGO='$(ARGO)' $(E2E) -run '^TestTutorial'
 
