@@ -103,7 +103,7 @@ spec:
                 maxLength: 8
                 pattern: ^(economy|balanced|strict|[1-9][0-9]{0,3})$
               budget:
-                description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. The default is 50, so a workload that averages 10 pods under its HPA alone averages at most 15 with floors. The limit applies to any seven days, and a single day may use twice its share. One extra pod on average is always allowed, and scheduled (announced) floors do not count."
+                description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. The default is 50, so a workload that averages 10 pods under its HPA alone averages at most 15 with floors, or 15.5 with the error of that estimate. The limit applies to any seven days, and a single day may use twice its share. One extra pod on average is always allowed, and scheduled (announced) floors do not count."
                 type: integer
                 format: int32
                 minimum: 2
@@ -318,7 +318,7 @@ spec:
                       maxLength: 8
                       pattern: ^(economy|balanced|strict|[1-9][0-9]{0,3})$
                     budget:
-                      description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. The default is 50, so a workload that averages 10 pods under its HPA alone averages at most 15 with floors. The limit applies to any seven days, and a single day may use twice its share. One extra pod on average is always allowed, and scheduled (announced) floors do not count."
+                      description: "The most that floors may add to the cost, in percent of the replica-hours that the autoscaler would use alone. The default is 50, so a workload that averages 10 pods under its HPA alone averages at most 15 with floors, or 15.5 with the error of that estimate. The limit applies to any seven days, and a single day may use twice its share. One extra pod on average is always allowed, and scheduled (announced) floors do not count."
                       type: integer
                       format: int32
                       minimum: 2
