@@ -21,6 +21,8 @@ type EventSpec struct {
 	TimesCurrent float64       `json:"timesCurrent,omitempty" minimum:"1" maximum:"100" doc:"Give each workload this multiple of the pods that it has when the ramp begins, such as 1.5. It needs no forecast."`
 	Replicas     int32         `json:"replicas,omitempty" minimum:"1" maximum:"100000" doc:"Give each workload at least this number of pods."`
 	Keep         bool          `json:"keep,omitempty" doc:"Keep the pods that each workload has when the event begins, so that none is scaled down."`
+
+	IncludeShadow bool `json:"includeShadow,omitempty" doc:"Also raise the floors of workloads in mode Shadow, for this event only. Mode Off, a pause and readOnly still win."`
 }
 
 // LabelSelector is the label selector of Kubernetes.

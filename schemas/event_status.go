@@ -12,7 +12,8 @@ const (
 	EventActive      EventPhase = "Active"
 	EventRampingDown EventPhase = "RampingDown"
 	EventEnded       EventPhase = "Ended"
-	// EventInvalid means that the spec cannot be carried out. Such an event has no floors.
+	// EventInvalid means that the spec cannot be carried out, and that the event has no floors. An event that
+	// has begun does not get this phase: it keeps its last valid plan.
 	EventInvalid EventPhase = "Invalid"
 )
 
@@ -30,13 +31,17 @@ type EventStatus struct {
 
 	Total      EventTotal       `json:"total,omitzero" doc:"The sums over all workloads."`
 	Workloads  []EventWorkload  `json:"workloads,omitempty" doc:"The workloads that the event selects."`
-	Conditions []EventCondition `json:"conditions,omitempty" doc:"Feasible is True if every workload can get the pods that the event asks for. PodsReady is True while the planned pods are Ready. Ended is True afterwards."`
+	Conditions []EventCondition `json:"conditions,omitempty" doc:"Feasible is True if no obstacle was found. PodsReady is True while the planned pods are Ready. Ended is True afterwards."`
+
+	Warnings  []string `json:"warnings,omitempty" doc:"What needs attention although it is no obstacle, such as an invalid edit that is ignored."`
+	Unchecked []string `json:"unchecked,omitempty" doc:"What was not checked, and can still keep pods from starting, such as the room on nodes."`
 }
 
 // EventTotal has the sums of an [EventStatus].
 type EventTotal struct {
 	Workloads int32 `json:"workloads" doc:"The number of selected workloads."`
 	Blocked   int32 `json:"blocked" doc:"The number of those that will not get the pods that the event asks for."`
+	Held      int32 `json:"held,omitempty" doc:"The number of those whose autoscaler was seen to have the whole floor."`
 	EventPods
 	Currency string `json:"currency,omitempty" doc:"The currency of the costs."`
 }
@@ -67,6 +72,9 @@ type EventWorkload struct {
 	ReadyBy   time.Time       `json:"readyBy,omitzero" doc:"When its ramp ends, so that its last pod is Ready at the start."`
 	Usual     *Usual          `json:"usual,omitempty" doc:"Its forecast for the time of the event."`
 	Obstacles []EventObstacle `json:"obstacles,omitempty" doc:"Why it will not get the pods that the event asks for."`
+
+	MinReplicas int32 `json:"minReplicas,omitempty" doc:"The minReplicas that its autoscaler was seen to have. It is absent if there is no autoscaler, or if that cannot be read."`
+	Held        bool  `json:"held,omitempty" doc:"True while the event runs and the workload was seen to have the whole floor, on its autoscaler or as a fixed number of replicas."`
 }
 
 // ID returns the name of the workload.
@@ -76,7 +84,7 @@ func (w *EventWorkload) ID() ComponentID {
 
 // EventObstacle keeps a workload from getting its pods.
 type EventObstacle struct {
-	Reason  string `json:"reason" doc:"MaxReplicas, Quota, ClusterFull, ScaleUpPolicy, Mode, Paused, ReadOnly, NoForecast, NoAutoscaler, NotScalable or InvalidPolicy."`
+	Reason  string `json:"reason" doc:"MaxReplicas, Quota, ClusterFull, ScaleUpPolicy, Mode, Paused, ReadOnly, NoForecast, NoAutoscaler, NotScalable, InvalidPolicy, OrderedStart, WriteRefused, ReplicaFailure, PodsPending, PodsMissing or Unreadable."`
 	Message string `json:"message" doc:"The obstacle in a sentence."`
 	Command string `json:"command,omitempty" doc:"A shell command that removes it."`
 }

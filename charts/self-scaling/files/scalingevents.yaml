@@ -78,6 +78,10 @@ spec:
                 maxLength: 32
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
+              includeShadow:
+                description: Also raise the floors of workloads in mode Shadow, for
+                  this event only. Mode Off, a pause and readOnly still win.
+                type: boolean
               keep:
                 description: Keep the pods that each workload has when the event begins,
                   so that none is scaled down.
@@ -196,9 +200,8 @@ spec:
                 description: What the event asks for, in words.
                 type: string
               conditions:
-                description: Feasible is True if every workload can get the pods that
-                  the event asks for. PodsReady is True while the planned pods are
-                  Ready. Ended is True afterwards.
+                description: Feasible is True if no obstacle was found. PodsReady
+                  is True while the planned pods are Ready. Ended is True afterwards.
                 items:
                   properties:
                     lastTransitionTime:
@@ -284,6 +287,11 @@ spec:
                   currency:
                     description: The currency of the costs.
                     type: string
+                  held:
+                    description: The number of those whose autoscaler was seen to
+                      have the whole floor.
+                    format: int32
+                    type: integer
                   observedTimes:
                     description: 'After the event: the highest usage of a quarter
                       of an hour, as a multiple of the forecast.'
@@ -310,6 +318,18 @@ spec:
                 - addedCores
                 - addedMemoryGiB
                 type: object
+              unchecked:
+                description: What was not checked, and can still keep pods from starting,
+                  such as the room on nodes.
+                items:
+                  type: string
+                type: array
+              warnings:
+                description: What needs attention although it is no obstacle, such
+                  as an invalid edit that is ignored.
+                items:
+                  type: string
+                type: array
               workloads:
                 description: The workloads that the event selects.
                 items:
@@ -347,6 +367,17 @@ spec:
                         can have none.
                       format: int32
                       type: integer
+                    held:
+                      description: True while the event runs and the workload was
+                        seen to have the whole floor, on its autoscaler or as a fixed
+                        number of replicas.
+                      type: boolean
+                    minReplicas:
+                      description: The minReplicas that its autoscaler was seen to
+                        have. It is absent if there is no autoscaler, or if that cannot
+                        be read.
+                      format: int32
+                      type: integer
                     namespace:
                       description: The namespace of the workload.
                       type: string
@@ -367,8 +398,9 @@ spec:
                             type: string
                           reason:
                             description: MaxReplicas, Quota, ClusterFull, ScaleUpPolicy,
-                              Mode, Paused, ReadOnly, NoForecast, NoAutoscaler, NotScalable
-                              or InvalidPolicy.
+                              Mode, Paused, ReadOnly, NoForecast, NoAutoscaler, NotScalable,
+                              InvalidPolicy, OrderedStart, WriteRefused, ReplicaFailure,
+                              PodsPending, PodsMissing or Unreadable.
                             type: string
                         required:
                         - reason
