@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/self-scaling/self-scaling/internal/promotion"
+	"github.com/self-scaling/self-scaling/controller/internal/promotion"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 

@@ -25,14 +25,15 @@ const module = "github.com/self-scaling/self-scaling"
 // floors are the rooms from the top of the house down. A package imports packages of its
 // own room and of the floors below.
 var floors = [][]string{
-	{"cmd", "charts", "test"},  // mains choose implementations
-	{"api", "controller"},      // the REST interface and its page; the loop and the cluster
-	{"jobs"},                   // the steps and their harness
-	{"autoscaler", "internal"}, // forecast in, floor out; the life cycle of a floor
-	{"workflows"},              // pipelines and what runs them
-	{"store"},                  // what the steps share, and the artifacts under it
-	{"forecast"},               // the forecasting library: series in, quantiles out
-	{"schemas"},                // nouns, units, the interface of a source of usage
+	{"cmd", "charts", "test"}, // mains choose implementations
+	{"api", "controller"},     // the REST interface and its page; the loop and the cluster
+	{"jobs"},                  // the steps and their harness
+	{"autoscaler"},            // forecast in, floor out
+	{"internal"},              // what several floors share, such as the life cycle of a floor
+	{"workflows"},             // pipelines and what runs them
+	{"store"},                 // what the steps share, and the artifacts under it
+	{"forecast"},              // the forecasting library: series in, quantiles out
+	{"schemas"},               // nouns, units, the interface of a source of usage
 }
 
 // ours says which of our packages a package may import, within the floors. The rule with
@@ -65,7 +66,7 @@ var ours = map[string][]string{
 	"autoscaler/framework":         {"schemas"},
 	"autoscaler/framework/runtime": {"schemas", "autoscaler/framework", "autoscaler/internal/incident", "autoscaler/replicas"},
 	"autoscaler/plugins":           {"schemas", "autoscaler/framework/...", "autoscaler/replicas", "autoscaler/plugins/...", "forecast/..."},
-	"autoscaler/replicas":          {"schemas"}, // arithmetic only
+	"autoscaler/replicas":          {"schemas", "internal/sizing"}, // arithmetic only
 	"autoscaler/sim":               {"schemas", "internal/startup", "autoscaler/framework", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa"},
 	"autoscaler/replay":            {"schemas", "internal/floor", "autoscaler/replicas", "autoscaler/hpa"},
 	"autoscaler/hpa":               {}, // arithmetic only
@@ -75,12 +76,12 @@ var ours = map[string][]string{
 	"autoscaler/live":              {"schemas", "autoscaler/internal/flatness", "autoscaler/internal/incident", "internal/minute", "autoscaler/replicas", "forecast/nowcast"},
 	"autoscaler/tuning":            {"schemas", "internal/startup", "internal/learned", "internal/minute", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
+	"internal/sizing":    {"schemas"}, // arithmetic only
 	"internal/startup":   {"schemas"},
-	"internal/event":     {"schemas", "autoscaler/replicas", "internal/event"}, // no Kubernetes and no store
-	"internal/floor":     {"schemas", "autoscaler/replicas"},                   // no Kubernetes, so that the simulator runs it too
+	"internal/event":     {"schemas", "internal/sizing", "internal/event"}, // no Kubernetes and no store
+	"internal/floor":     {"schemas", "internal/sizing"},                   // no Kubernetes, so that the simulator runs it too
 	"internal/defaults":  {"schemas"},
 	"internal/docsample": {}, // for tests of the manual
-	"internal/promotion": {"schemas", "autoscaler/tuning", "store/artifact", "store/daily"},
 
 	// The network for real-time floors links no Gorgonia, because the controller runs it.
 	"internal/minute":  {"schemas", "internal/minute", "forecast/nowcast", "forecast/pretrained/madeup", "forecast/traces"},
@@ -95,9 +96,11 @@ var ours = map[string][]string{
 	"jobs/inference": {"schemas", "internal/learned", "internal/minute", "store/...", "jobs", "autoscaler/balance", "autoscaler/framework/...", "autoscaler/tuning"},
 
 	// The loop, over interfaces: no client of a cluster.
-	"controller":              {"schemas", "internal/learned", "internal/promotion", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
+	"controller":              {"schemas", "internal/learned", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
 	"controller/schedule":     {"schemas"},                                                       // arithmetic only
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
+	// When a workload has earned the mode Auto.
+	"controller/internal/promotion": {"schemas", "autoscaler/tuning", "store/artifact", "store/daily"},
 	// What was forecast against what came, read from the store.
 	"controller/accuracy": {"jobs/review", "schemas", "schemas/columnar", "store/..."},
 	"controller/cluster":  {"schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/...", "internal/defaults"},
@@ -108,7 +111,7 @@ var ours = map[string][]string{
 	// The removal knows the pipelines, to find their runs.
 	"controller/cluster/uninstall": {"schemas", "schemas/v1alpha1", "workflows", "controller/cluster/..."},
 	// The loop's view of a cluster.
-	"controller/cluster/clusterstate": {"schemas", "internal/promotion", "internal/floor", "schemas/v1alpha1", "controller", "controller/cluster/..."},
+	"controller/cluster/clusterstate": {"schemas", "internal/floor", "schemas/v1alpha1", "controller", "controller/cluster/..."},
 	// The inference step on a cluster.
 	"controller/cluster/clusterinference": {"schemas", "internal/defaults", "store/...", "autoscaler/...", "jobs", "jobs/inference", "controller/cluster/..."},
 
@@ -178,6 +181,43 @@ func TestImportsPointOneWay(t *testing.T) {
 	for _, v := range violations(list(t)) {
 		t.Error(v)
 	}
+}
+
+func TestNoTwoFoldersImportEachOther(t *testing.T) {
+	for _, pair := range mutual(list(t)) {
+		t.Errorf("the folders %s import each other: move what both need into a folder below them", pair)
+	}
+}
+
+func TestFoldersThatImportEachOtherAreFound(t *testing.T) {
+	pkgs := []pkg{
+		{ImportPath: module + "/api/view", Imports: []string{module + "/controller/schedule", module + "/api/wire", module + "/schemas"}},
+		{ImportPath: module + "/controller", Imports: []string{module + "/api/wire", module + "/schemas", "time"}},
+	}
+	if diff := cmp.Diff([]string{"api and controller"}, mutual(pkgs)); diff != "" {
+		t.Errorf("folders that import each other (-want +got):\n%s", diff)
+	}
+}
+
+// mutual returns the pairs of top-level folders that import each other, which the floors allow within one floor.
+func mutual(pkgs []pkg) []string {
+	folder := func(path string) string { return strings.Split(strings.TrimPrefix(path, module+"/"), "/")[0] }
+	imports := map[[2]string]bool{}
+	for _, p := range pkgs {
+		for _, path := range p.Imports {
+			if strings.HasPrefix(path, module+"/") {
+				imports[[2]string{folder(p.ImportPath), folder(path)}] = true
+			}
+		}
+	}
+	var found []string
+	for pair := range imports {
+		if pair[0] < pair[1] && imports[[2]string{pair[1], pair[0]}] {
+			found = append(found, pair[0]+" and "+pair[1])
+		}
+	}
+	slices.Sort(found)
+	return found
 }
 
 func TestImportsFromOutsideReachOnlyListedPackages(t *testing.T) {

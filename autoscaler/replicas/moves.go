@@ -6,13 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // MoveEvery is the time between two changes of a floor by the controller, where that changes
 // floors between runs. Each floor covers [Covered] time. So it rises as late, and falls as early,
 // as the forecast allows.
-const MoveEvery = 5 * time.Minute
+const MoveEvery = sizing.MoveEvery
 
 // Covered returns the time that a floor covers if the controller changes it: until the next change,
 // and until a pod that is created then is Ready. The autoscaler needs up to a minute to see it.

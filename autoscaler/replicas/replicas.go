@@ -48,6 +48,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -115,15 +116,15 @@ const RangeFactor = 3
 
 // Names of the clamps that [Plan] applies, in order.
 const (
-	ClampMinReplicas = "MinReplicas" // up to the operator's minReplicas
-	ClampMaxReplicas = "MaxReplicas" // down to the operator's maxReplicas
-	ClampMaxStep     = "MaxStep"     // down to the largest rise in one decision
-	ClampHold        = "Hold"        // up to the floor that is still held
-	ClampReleased    = "Released"    // back to the operator's minReplicas
-	ClampKept        = "Kept"        // the floor of the decision before stays
-	ClampAnnounced   = "Announced"   // up to the floor that people have announced
-	ClampCapacity    = "Capacity"    // down to what there is room for
-	ClampNeverNeeded = "NeverNeeded" // down to somewhat more than was ever needed
+	ClampMinReplicas = "MinReplicas"           // up to the operator's minReplicas
+	ClampMaxReplicas = sizing.ClampMaxReplicas // down to the operator's maxReplicas
+	ClampMaxStep     = sizing.ClampMaxStep     // down to the largest rise in one decision
+	ClampHold        = "Hold"                  // up to the floor that is still held
+	ClampReleased    = sizing.ClampReleased    // back to the operator's minReplicas
+	ClampKept        = "Kept"                  // the floor of the decision before stays
+	ClampAnnounced   = "Announced"             // up to the floor that people have announced
+	ClampCapacity    = "Capacity"              // down to what there is room for
+	ClampNeverNeeded = sizing.ClampNeverNeeded // down to somewhat more than was ever needed
 )
 
 // Lifetime returns the time after which a decision expires. It outlasts a lost run and the run after
@@ -608,21 +609,10 @@ func demandReplicas(f schemas.Formula, d *schemas.Demand) int32 {
 	return Ceil(d.Usage, d.Request*d.Utilization)
 }
 
-// noise is the relative error up to which a quotient counts as the whole
-// number just below it: 0.1+0.2 cores over 0.1 are 3 pods and not 4. It is far
-// above what a few float64 operations can add and far below what matters.
-const noise = 1e-9
-
 // Ceil returns the number of pods that usage needs when each may use perPod,
 // both in the same unit: ceil(usage / perPod), forgiving float noise, from 0 to
 // [schemas.MaxReplicas]. PerPod must be above 0.
-func Ceil(usage, perPod float64) int32 {
-	n := math.Ceil(usage / perPod * (1 - noise))
-	if !(n < schemas.MaxReplicas) {
-		return schemas.MaxReplicas
-	}
-	return max(0, int32(n))
-}
+func Ceil(usage, perPod float64) int32 { return sizing.Ceil(usage, perPod) }
 
 // Origin spells where a share of the request comes from for people, to be put
 // behind it, as in " (HorizontalPodAutoscaler/web)"; "" where nobody has set it.
@@ -664,11 +654,6 @@ func Quantity(r schemas.Resource, v float64) string {
 }
 
 // Count spells a number of things for people: "1 pod", "2 pods".
-func Count(n int32, thing string) string {
-	if n == 1 {
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
-}
+func Count(n int32, thing string) string { return sizing.Count(n, thing) }
 
 func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -166,11 +166,11 @@ func limit(e *schemas.ScalingEvent, w *Workload, x *schemas.EventWorkload, grant
 	case spec.Keep:
 		x.Floor = x.Before
 	case spec.TimesCurrent > 0:
-		x.Floor = replicas.Ceil(spec.TimesCurrent*float64(cmp.Or(x.Base, x.Before)), 1)
+		x.Floor = sizing.Ceil(spec.TimesCurrent*float64(cmp.Or(x.Base, x.Before)), 1)
 	case spec.Replicas > 0:
 		x.Floor = spec.Replicas
 	case x.Usual != nil:
-		x.Floor = replicas.Ceil(spec.Times*x.Usual.Pods, 1)
+		x.Floor = sizing.Ceil(spec.Times*x.Usual.Pods, 1)
 	default:
 		block(x, NoForecast, "It has no forecast to multiply. The command explain says why. Events with timesCurrent or replicas need none.", "")
 	}

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -82,8 +82,8 @@ func begins(spec *schemas.EventSpec, x *schemas.EventWorkload, w *Workload, now 
 
 // paced returns the floor from which the scale-up policies of a workload still reach its peak in time.
 func paced(x *schemas.EventWorkload, p *schemas.Policy, now time.Time) int32 {
-	return replicas.Ramp(p.ScaleUp, x.Floor, now, func(at time.Time) int32 {
-		if at.Add(2 * replicas.MoveEvery).Before(x.ReadyBy) { // Ramp looks ahead in such steps, and one is to spare
+	return sizing.Ramp(p.ScaleUp, x.Floor, now, func(at time.Time) int32 {
+		if at.Add(2 * sizing.MoveEvery).Before(x.ReadyBy) { // Ramp looks ahead in such steps, and one is to spare
 			return 0
 		}
 		return x.Floor
@@ -96,15 +96,15 @@ func checkPace(w *Workload, x *schemas.EventWorkload, now time.Time) {
 	if l == nil || x.Floor <= w.Policy.MinReplicas {
 		return
 	}
-	if replicas.StepUp(l, x.Before) == x.Before {
+	if sizing.StepUp(l, x.Before) == x.Before {
 		block(x, ScaleUpPolicy, "The behavior.scaleUp of its autoscaler is disabled, so its floor cannot rise.", "")
 		x.Floor = 0
 		return
 	}
-	left := min(max(0, x.ReadyBy.Sub(cmp.Or(x.Since, now))), replicas.LongestRamp)
+	left := min(max(0, x.ReadyBy.Sub(cmp.Or(x.Since, now))), sizing.LongestRamp)
 	reached := x.Before
 	for steps := 1 + int32(left/time.Second)/l.PeriodSeconds; steps > 0 && reached < x.Floor; steps-- {
-		reached = replicas.StepUp(l, reached)
+		reached = sizing.StepUp(l, reached)
 	}
 	if reached < x.Floor {
 		block(x, ScaleUpPolicy, fmt.Sprintf("The behavior.scaleUp of its autoscaler allows only %d of its %d pods in time. The others follow at that pace.", reached, x.Floor), "")

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -96,7 +96,7 @@ func feasibility(s *schemas.EventStatus) (ok bool, reason, message string) {
 	}
 	slices.Sort(reasons)
 	return false, "Blocked", fmt.Sprintf("%d of %s will not get all the pods that the event asks for (%s).",
-		s.Total.Blocked, replicas.Count(s.Total.Workloads, "workload"), strings.Join(slices.Compact(reasons), ", "))
+		s.Total.Blocked, sizing.Count(s.Total.Workloads, "workload"), strings.Join(slices.Compact(reasons), ", "))
 }
 
 // result compares the load of an event that is over with what it has assumed.

@@ -11,7 +11,7 @@
 //   - When does a floor move or expire? [Next].
 //   - How fast may it rise? [Pace.Step].
 //   - May a workload keep its floor? [Facts.Reason].
-//   - Are a raised target and a short window safe? [replicas.UnsafeTuning] when they are decided, and
+//   - Are a raised target and a short window safe? [sizing.UnsafeTuning] when they are decided, and
 //     [Facts.Reason] afterwards.
 package floor
 
@@ -20,7 +20,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -49,7 +49,7 @@ type Plan struct {
 // PlanOf returns the plan of a decision at an instant. Live is the present live floor, or nil.
 func PlanOf(d *schemas.Decision, live *schemas.LiveFloor, now time.Time) Plan {
 	p := Plan{Floors: append(schemas.Moves{{MinReplicas: d.MinReplicas}}, d.Moves...), Live: d.Live.Keep(live), Expires: d.Expires}
-	if replicas.UnsafeTuning(d) == "" {
+	if sizing.UnsafeTuning(d) == "" {
 		p.Target, p.Window = percent(d.Policy.TunedTarget), d.Policy.TunedWindow
 	}
 	return p.at(now)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -27,7 +27,7 @@ func (p *Pace) Step(l *schemas.ScaleUpLimit, present, desired, pods int32, now t
 	if l == nil || desired <= present {
 		return desired
 	}
-	ceiling := replicas.StepUp(l, present)
+	ceiling := sizing.StepUp(l, present)
 	if ceiling > present { // otherwise scaling up is disabled
 		ceiling = max(ceiling, pods)
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/internal/promotion"
+	"github.com/self-scaling/self-scaling/controller/internal/promotion"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )

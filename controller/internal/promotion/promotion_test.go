@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/self-scaling/self-scaling/internal/promotion"
+	"github.com/self-scaling/self-scaling/controller/internal/promotion"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/artifact/membucket"
