@@ -67,40 +67,68 @@ type Outcome struct {
 // Next decides every write to an autoscaler. Once its result is written, the same intent changes nothing
 // more. So a writer can stop after any request, and any other writer can go on.
 func Next(r Record, in Intent, now time.Time) (Record, Outcome) {
-	expired := !now.Before(r.Expires)
-	foreign := in.Installation != "" && r.Installation != "" && in.Installation != r.Installation
-	opens := in.Action == Decide || in.Action == Schedule && in.Event.Replicas > 0 // it may begin a record
 	switch {
-	case !opens && !r.Recorded && !r.Owned: // the writer may still have to clean up
+	case !in.opens() && !r.Recorded && !r.Owned: // the writer may still have to clean up
 		return r, Outcome{Untouched: in.Action == Expire}
-	case foreign && (!opens || !expired || now.Before(r.Event.Until)):
+	case r.foreign(&in, now):
 		return r, Outcome{Untouched: true, Foreign: true}
+	}
+	if next, out, over := r.end(&in); over {
+		return next, out
+	}
+	if r.backsOff(&in, now) {
+		return r.restored(), Outcome{}
+	}
+	if r.Contested != "" {
+		r = r.ended()
+		if !in.opens() {
+			return r, Outcome{}
+		}
+	}
+	return r.act(in, now)
+}
+
+// opens reports whether the intent may begin a record.
+func (in *Intent) opens() bool {
+	return in.Action == Decide || in.Action == Schedule && in.Event.Replicas > 0
+}
+
+// foreign reports whether the record belongs to another installation. One that has run out may be taken over.
+func (r *Record) foreign(in *Intent, now time.Time) bool {
+	other := in.Installation != "" && r.Installation != "" && in.Installation != r.Installation
+	return other && (!in.opens() || now.Before(r.Expires) || now.Before(r.Event.Until))
+}
+
+// end reports whether the record ends whatever it has planned, and returns what is left of it.
+func (r Record) end(in *Intent) (Record, Outcome, bool) {
+	switch {
 	case in.Action == Forget:
 		for i := range r.Fields {
 			r.Fields[i].Own = r.Fields[i].Live
 		}
-		return r.ended(), Outcome{}
+		return r.ended(), Outcome{}, true
 	case in.Action == Remove && r.Owned:
-		return r, Outcome{Deleted: true, Why: in.Why}
+		return r, Outcome{Deleted: true, Why: in.Why}, true
 	case r.Paused:
-		return r.ended(), Outcome{Why: cmp.Or(in.Why, Paused)}
+		return r.ended(), Outcome{Why: cmp.Or(in.Why, Paused)}, true
 	case cmp.Or(in.Workload, r.Workload, r.ScaleTarget) != r.ScaleTarget:
-		return r.ended(), Outcome{Why: "the autoscaler scales another workload now"}
-	case r.Contested != "":
-		if in.Action != Release && in.Action != Remove && !expired && r.Contested == r.SetBy {
-			return r.restored(), Outcome{}
-		}
-		r = r.ended()
-		if !opens {
-			return r, Outcome{}
-		}
+		return r.ended(), Outcome{Why: "the autoscaler scales another workload now"}, true
 	}
+	return r, Outcome{}, false
+}
+
+// backsOff reports whether the autoscaler is still left to a tool that has reset the floor too often.
+func (r *Record) backsOff(in *Intent, now time.Time) bool {
+	return r.Contested != "" && r.Contested == r.SetBy && now.Before(r.Expires) && in.Action != Release && in.Action != Remove
+}
+
+// act brings the floor of an event up to date, and then does what the intent asks for.
+func (r Record) act(in Intent, now time.Time) (Record, Outcome) {
 	if r.Fields[Target].Lowered && !r.Owned { // both were chosen for the user's earlier target
 		r.Target, r.Window = 0, 0
 	}
 	unplanned := r.Unplanned()
 	r, rescheduled := r.scheduled(&in, now)
-	expired = !now.Before(r.Expires)
 	switch in.Action {
 	case Decide:
 		return r.decide(in, now)
@@ -112,18 +140,30 @@ func Next(r Record, in Intent, now time.Time) (Record, Outcome) {
 	case Withdraw, Release, Remove:
 		return r.restored(), Outcome{Why: in.Why}
 	}
-	switch {
-	case expired && (unplanned || !r.Recorded || r.Owned && !r.Fields[MinReplicas].Borrowed()):
+	if !now.Before(r.Expires) {
+		return r.expire(unplanned)
+	}
+	return r.tick(in, rescheduled, now)
+}
+
+// expire restores the user's values. That is worth a message only if a decision has raised the floor.
+func (r Record) expire(unplanned bool) (Record, Outcome) {
+	if unplanned || !r.Recorded || r.Owned && !r.Fields[MinReplicas].Borrowed() {
 		return r.restored(), Outcome{}
-	case expired:
-		return r.restored(), Outcome{Why: "it has expired", Expired: true}
-	case in.Action == Untune && (r.Target > 0 || r.Window > 0):
+	}
+	return r.restored(), Outcome{Why: "it has expired", Expired: true}
+}
+
+// tick does what is due under a plan that still holds.
+func (r Record) tick(in Intent, rescheduled bool, now time.Time) (Record, Outcome) {
+	if in.Action == Untune && (r.Target > 0 || r.Window > 0) {
 		r.Target, r.Window = 0, 0
 		untuned, out := r.apply(&in, now)
 		out.Untuned = true
 		return untuned, out
-	case rescheduled:
-	case in.Action == Expire, r.Owned && len(r.at(now).Floors) == len(r.Floors) && !r.Rising():
+	}
+	idle := r.Owned && len(r.at(now).Floors) == len(r.Floors) && !r.Rising()
+	if !rescheduled && (in.Action == Expire || idle) {
 		return r, Outcome{Untouched: true}
 	}
 	return r.apply(&in, now)
