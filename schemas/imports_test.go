@@ -102,8 +102,9 @@ var ours = map[string][]string{
 	// When a workload has earned the mode Auto.
 	"controller/internal/promotion": {"schemas", "autoscaler/tuning", "store/artifact", "store/daily"},
 	// What was forecast against what came, read from the store.
-	"controller/accuracy": {"jobs/review", "schemas", "schemas/columnar", "store/..."},
-	"controller/cluster":  {"schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/...", "internal/defaults"},
+	"controller/accuracy":            {"jobs/review", "schemas", "schemas/columnar", "store/..."},
+	"controller/cluster":             {"schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/...", "internal/defaults"},
+	"controller/internal/namespaces": {},
 	// The import paths of the first release, which forward.
 	"controller/framework": {"autoscaler/framework/..."},
 	"controller/plugins":   {"schemas", "autoscaler/framework/...", "autoscaler/plugins/..."},

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/controller/internal/namespaces"
 	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
@@ -299,10 +300,16 @@ type Autoscalers struct {
 	byNamespace map[string][]*Autoscaler
 	given       given // nil unless [Autoscalers.UseNames] was called
 	policies    Policies
+	unread      namespaces.Unread
 }
 
+// Unread returns the refusal of each namespace that was left out, because it is gone or may not be read. What
+// such a namespace has is unknown. [Client.ComponentsUnder] adds those whose workloads it may not read.
+func (s *Autoscalers) Unread() map[string]error { return s.unread }
+
 // Autoscalers lists the autoscalers of the namespaces, or of all namespaces if none is
-// given. A cluster may lack KEDA and vertical autoscalers.
+// given. A cluster may lack KEDA and vertical autoscalers. One of several namespaces
+// that refuses is no error, see [Autoscalers.Unread].
 func (c *Client) Autoscalers(ctx context.Context, namespaces ...string) (*Autoscalers, error) {
 	return listAutoscalers(ctx, c.Objects, namespaces)
 }
@@ -315,13 +322,12 @@ func (c *Client) SharedAutoscalers(ctx context.Context, namespaces ...string) (*
 // lister reads a page of a list.
 type lister func(context.Context, schema.GroupVersionResource, string, metav1.ListOptions) (*unstructured.UnstructuredList, error)
 
-func listAutoscalers(ctx context.Context, objects lister, namespaces []string) (*Autoscalers, error) {
+func listAutoscalers(ctx context.Context, objects lister, names []string) (*Autoscalers, error) {
 	out := NewAutoscalers()
-	scope := Scope{Namespaces: namespaces}
-	for _, ns := range scope.namespaces() {
+	err := out.unread.Each(names, func(ns string) error {
+		found := map[schema.GroupVersionResource][]*unstructured.Unstructured{}
 		for _, resource := range []schema.GroupVersionResource{HPAResource, ScaledObjectResource, VPAResource} {
-			var found []*unstructured.Unstructured
-			err := pages(ctx, resource.Resource, func() { found = nil }, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
+			err := pages(ctx, resource.Resource, func() { found[resource] = nil }, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
 				list, err := objects(ctx, resource, ns, opts)
 				if err != nil {
 					if apierrors.IsNotFound(err) && resource != HPAResource {
@@ -330,24 +336,30 @@ func listAutoscalers(ctx context.Context, objects lister, namespaces []string) (
 					return "", err
 				}
 				for i := range list.Items {
-					found = append(found, &list.Items[i])
+					found[resource] = append(found[resource], &list.Items[i])
 				}
 				return list.GetContinue(), nil
 			})
 			if err != nil {
-				return nil, err
+				return err
 			}
-			for _, o := range found {
+		}
+		for _, resource := range []schema.GroupVersionResource{HPAResource, ScaledObjectResource, VPAResource} {
+			for _, o := range found[resource] {
 				out.Add(resource, o)
 			}
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	return out, nil
 }
 
 // NewAutoscalers returns an empty set.
 func NewAutoscalers() *Autoscalers {
-	return &Autoscalers{byTarget: map[Ref][]*Autoscaler{}, vpas: map[Ref][]*unstructured.Unstructured{}}
+	return &Autoscalers{byTarget: map[Ref][]*Autoscaler{}, vpas: map[Ref][]*unstructured.Unstructured{}, unread: namespaces.Unread{}}
 }
 
 // Add adds an object of [HPAResource], [ScaledObjectResource] or [VPAResource]. It does not

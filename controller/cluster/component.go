@@ -109,11 +109,15 @@ func (c *Client) Components(ctx context.Context, scope Scope) ([]*Component, err
 	if err != nil {
 		return nil, err
 	}
-	return c.ComponentsUnder(ctx, scope, scalers)
+	all, err := c.ComponentsUnder(ctx, scope, scalers)
+	for _, name := range scope.Namespaces {
+		err = cmp.Or(err, scalers.unread[name])
+	}
+	return all, err
 }
 
 // ComponentsUnder is [Client.Components] for callers that have already listed the
-// autoscalers.
+// autoscalers. One of several namespaces that refuses is no error, see [Autoscalers.Unread].
 func (c *Client) ComponentsUnder(ctx context.Context, scope Scope, scalers *Autoscalers) ([]*Component, error) {
 	defer c.takeTurn(ctx)()
 	w := newWorkloads(c, scalers)

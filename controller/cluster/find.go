@@ -73,7 +73,7 @@ func (w *workloads) sizing(f *found) *Pod {
 
 // find returns the components of a scope, sorted.
 func (w *workloads) find(ctx context.Context, scope Scope) ([]*found, error) {
-	if err := w.list(ctx, scope.namespaces()); err != nil {
+	if err := w.list(ctx, scope.Namespaces); err != nil {
 		return nil, err
 	}
 	type key struct {
@@ -131,6 +131,7 @@ func (w *workloads) find(ctx context.Context, scope Scope) ([]*found, error) {
 	if ctx.Err() != nil { // the error is not one of a component
 		return nil, Error("look up workloads", context.Cause(ctx))
 	}
+	maps.DeleteFunc(all, func(k key, _ *found) bool { return w.scalers.unread[k.ref.Namespace] != nil })
 	names, policies, err := w.givenNames(ctx, scope)
 	if err != nil {
 		return nil, err

@@ -122,9 +122,9 @@ func (c *Client) Pods(ctx context.Context, scope Scope) (pods []*Pod, components
 func (w *workloads) pods(ctx context.Context, scope Scope) ([]*Pod, error) {
 	presets, now := scope.presets(), time.Now() // the times of conditions are those of the cluster
 	var out []*Pod
-	for _, ns := range scope.namespaces() {
+	err := w.scalers.unread.Each(scope.Namespaces, func(ns string) error {
 		before := len(out) // a restart removes only the pods of this namespace
-		err := pages(ctx, "pods", func() { out = out[:before] }, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
+		return pages(ctx, "pods", func() { out = out[:before] }, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
 			opts.FieldSelector = "status.phase!=Succeeded,status.phase!=Failed"
 			return each(ctx, w.client, Pods, ns, opts, "", func(p *corev1.Pod) {
 				if scope.leavesAlone(p.Namespace) {
@@ -146,11 +146,8 @@ func (w *workloads) pods(ctx context.Context, scope Scope) ([]*Pod, error) {
 				out = append(out, pod)
 			})
 		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
+	})
+	return out, err
 }
 
 // ofJob reports whether a pod belongs to a job, such as those of self-scaling's

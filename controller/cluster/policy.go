@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/self-scaling/self-scaling/controller/internal/namespaces"
 	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
@@ -46,7 +47,8 @@ func (e *UnreadablePolicy) Unwrap() error { return e.Err }
 
 // Policies reads the policies of the namespaces, or of all namespaces if none is
 // given. Unreadable has an [UnreadablePolicy] for each policy that is not valid, by
-// namespace and name. [Policies.Add] says which of two policies for one service counts.
+// namespace and name. If one of several namespaces refuses, it has that error without a
+// name, as in "shop/". [Policies.Add] says which of two policies for one service counts.
 // While the installation is paused, every policy is.
 func (c *Client) Policies(ctx context.Context, namespaces ...string) (p Policies, unreadable map[string]error, err error) {
 	all, unreadable, err := c.ListPolicies(ctx, namespaces...)
@@ -74,13 +76,13 @@ func NewPolicies(all []*v1alpha1.ScalingPolicy) Policies {
 
 // ListPolicies is like [Client.Policies], but returns every policy as it is in the cluster, also those
 // that have no effect.
-func (c *Client) ListPolicies(ctx context.Context, namespaces ...string) (p []*v1alpha1.ScalingPolicy, unreadable map[string]error, err error) {
+func (c *Client) ListPolicies(ctx context.Context, names ...string) (p []*v1alpha1.ScalingPolicy, unreadable map[string]error, err error) {
 	unreadable = map[string]error{}
-	scope := Scope{Namespaces: namespaces}
-	for _, ns := range scope.namespaces() {
+	unread := namespaces.Unread{}
+	err = unread.Each(names, func(ns string) error {
 		// The list is unstructured, so that one object of a later version does not break it.
 		before := len(p)
-		err := pages(ctx, v1alpha1.Resource, func() { p = p[:before] }, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
+		return pages(ctx, v1alpha1.Resource, func() { p = p[:before] }, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
 			list, err := c.Objects(ctx, v1alpha1.GroupVersionResource, ns, opts)
 			if err != nil {
 				return "", err
@@ -95,9 +97,12 @@ func (c *Client) ListPolicies(ctx context.Context, namespaces ...string) (p []*v
 			}
 			return list.GetContinue(), nil
 		})
-		if err != nil {
-			return nil, nil, err
-		}
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	for name, refusal := range unread {
+		unreadable[name+"/"] = refusal
 	}
 	return p, unreadable, nil
 }

@@ -139,8 +139,8 @@ var replicaSets = appsv1.SchemeGroupVersion.WithResource("replicasets")
 
 // list reads the frequent kinds page by page: Deployments and StatefulSets as a
 // whole, and only the metadata of ReplicaSets, because there are many.
-func (w *workloads) list(ctx context.Context, namespaces []string) error {
-	for _, ns := range namespaces {
+func (w *workloads) list(ctx context.Context, names []string) error {
+	return w.scalers.unread.Each(names, func(ns string) error {
 		err := pages(ctx, "deployments", func() {}, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
 			return each(ctx, w.client, Deployments, ns, opts, "", func(d *appsv1.Deployment) {
 				w.add("Deployment", &d.ObjectMeta, d.Spec.Selector, &d.Spec.Template, d.Spec.Replicas)
@@ -157,16 +157,12 @@ func (w *workloads) list(ctx context.Context, namespaces []string) error {
 		if err != nil {
 			return err
 		}
-		err = pages(ctx, "replicasets", func() {}, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
+		return pages(ctx, "replicasets", func() {}, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
 			return each(ctx, w.client, replicaSets, ns, opts, onlyMetadata, func(m *metav1.PartialObjectMetadata) {
 				w.parents[Ref{m.Namespace, "apps/v1", "ReplicaSet", m.Name}] = parentOf(&m.ObjectMeta)
 			})
 		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	})
 }
 
 func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.LabelSelector, template *corev1.PodTemplateSpec, replicas *int32) {

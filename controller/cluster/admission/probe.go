@@ -15,6 +15,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
+	"github.com/self-scaling/self-scaling/controller/internal/namespaces"
 )
 
 var (
@@ -55,18 +56,19 @@ func Probe(ctx context.Context, client *cluster.Client, namespaces ...string) er
 }
 
 // probeCandidates returns some autoscalers whose updates the installation's admission sees.
-func probeCandidates(ctx context.Context, client *cluster.Client, namespaces []string) (out []*cluster.Autoscaler, err error) {
-	if len(namespaces) == 0 {
-		namespaces = []string{metav1.NamespaceAll}
-	}
+func probeCandidates(ctx context.Context, client *cluster.Client, names []string) (out []*cluster.Autoscaler, err error) {
+	unread := namespaces.Unread{}
 	for _, resource := range []schema.GroupVersionResource{cluster.HPAResource, cluster.ScaledObjectResource} {
-		for _, namespace := range namespaces {
+		err := unread.Each(names, func(namespace string) error {
+			if len(out) > 0 {
+				return nil
+			}
 			list, err := client.Objects(ctx, resource, namespace, metav1.ListOptions{Limit: 50})
 			if apierrors.IsNotFound(err) { // there is no KEDA
-				break
+				return nil
 			}
 			if err != nil {
-				return nil, cluster.Error("list "+resource.Resource, err)
+				return cluster.Error("list "+resource.Resource, err)
 			}
 			for i := range list.Items {
 				a := &cluster.Autoscaler{Resource: resource, Object: &list.Items[i]}
@@ -75,12 +77,13 @@ func probeCandidates(ctx context.Context, client *cluster.Client, namespaces []s
 					out = append(out, a)
 				}
 			}
-			if len(out) > 0 {
-				return out, nil
-			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
 		}
 	}
-	return nil, nil
+	return out, nil
 }
 
 // dryRun changes the maximum of an autoscaler as self-scaling. The API server then records self-scaling as

@@ -24,11 +24,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	metricsv1beta1 "k8s.io/metrics/pkg/apis/metrics/v1beta1"
 	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/internal/namespaces"
 	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -293,18 +293,11 @@ func containers(m *metricsv1beta1.PodMetrics, r schemas.Resource) (float64, bool
 }
 
 // metrics lists the metrics of all pods in scope, page by page if the server supports
-// pages.
+// pages. The usage of a namespace that refuses is missing.
 func (s *Sampler) metrics(ctx context.Context, visit func(*metricsv1beta1.PodMetrics)) error {
-	namespaces := s.opts.Scope.Namespaces
-	if len(namespaces) == 0 {
-		namespaces = []string{metav1.NamespaceAll}
-	}
-	for _, ns := range namespaces {
-		if err := cluster.Each(ctx, s.client, cluster.PodMetrics, ns, "metrics of pods", visit); err != nil {
-			return err
-		}
-	}
-	return nil
+	return namespaces.Unread{}.Each(s.opts.Scope.Namespaces, func(ns string) error {
+		return cluster.Each(ctx, s.client, cluster.PodMetrics, ns, "metrics of pods", visit)
+	})
 }
 
 // Samples implements [schemas.UsageSource] for the buckets that the sampler still has,

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
 	apiwatch "k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/tools/cache"
@@ -28,6 +29,7 @@ const renewal = time.Minute
 // all. A reflector of client-go fills it.
 type table[T any] struct {
 	name     string
+	in       string // the namespace
 	objects  dynamic.ResourceInterface
 	list     func(context.Context, metav1.ListOptions) (*unstructured.UnstructuredList, error)
 	optional bool // a cluster may lack the resource
@@ -40,6 +42,8 @@ type table[T any] struct {
 	mu    sync.Mutex
 	rows  map[string]T // by namespace/name
 	alive time.Time    // the last sign that the rows are up to date; zero before the first one
+	// refusal is the answer to the last list if that was forbidden, as it is after the deletion of the namespace.
+	refusal error
 }
 
 var (
@@ -59,7 +63,7 @@ func newTable[T any](client *cluster.Client, objects lister, resource schema.Gro
 		return objects(ctx, resource, namespace, opts)
 	}
 	return &table[T]{
-		name: name, objects: client.Dynamic.Resource(resource).Namespace(namespace), list: list,
+		name: name, in: namespace, objects: client.Dynamic.Resource(resource).Namespace(namespace), list: list,
 		keep: keep, same: same, changed: opts.Changed, clock: opts.Clock, log: opts.Log,
 	}
 }
@@ -78,15 +82,42 @@ func (t *table[T]) each(visit func(name string, row T)) bool {
 	return true
 }
 
-// run updates the table until ctx ends or the server denies a watch.
+// refused returns the refusal of the last list, or nil.
+func (t *table[T]) refused() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.refusal
+}
+
+func (t *table[T]) setRefusal(err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.refusal = err
+}
+
+// run updates the table until ctx ends. After a refusal, it tries again, because the right may come back.
 func (t *table[T]) run(ctx context.Context) {
+	defer t.setRefusal(nil)
+	var once sync.Once
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		t.follow(ctx, func(err error) {
+			once.Do(func() {
+				t.log.Warn("no right to watch: it is listed every minute instead", "resource", t.name, "error", err)
+			})
+		})
+	}, renewal)
+}
+
+// follow updates the table until ctx ends or the server denies a list or a watch.
+func (t *table[T]) follow(ctx context.Context, tell func(error)) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer t.forget()
 	refused := func(err error) {
-		t.log.Warn("no right to watch: it is listed every minute instead", "resource", t.name, "error", err)
+		tell(err)
 		cancel()
 	}
+	t.setRefusal(nil)
 	reflector := cache.NewReflectorWithOptions(&cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, opts metav1.ListOptions) (runtime.Object, error) {
 			if opts.ResourceVersion == "0" { // this allows an outdated list from the server's cache
@@ -97,6 +128,10 @@ func (t *table[T]) run(ctx context.Context) {
 				// The list has no resourceVersion, so a later watch begins with the objects
 				// that exist then.
 				return &unstructured.UnstructuredList{}, nil
+			}
+			if apierrors.IsForbidden(err) {
+				t.setRefusal(cluster.Error("list "+t.name, err))
+				refused(err)
 			}
 			return list, err
 		},

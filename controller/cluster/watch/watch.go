@@ -26,6 +26,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/internal/namespaces"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
@@ -43,6 +44,7 @@ type Options struct {
 // Cache is a copy of the autoscalers and policies.
 type Cache struct {
 	log         *slog.Logger
+	namespaces  []string
 	autoscalers map[schema.GroupVersionResource][]*table[*unstructured.Unstructured]
 	policies    []*table[policy]
 	all         []interface{ run(context.Context) }
@@ -68,7 +70,7 @@ func New(client *cluster.Client, opts Options) *Cache {
 	if len(opts.Namespaces) == 0 {
 		opts.Namespaces = []string{""}
 	}
-	c := &Cache{log: opts.Log, autoscalers: map[schema.GroupVersionResource][]*table[*unstructured.Unstructured]{}}
+	c := &Cache{log: opts.Log, namespaces: opts.Namespaces, autoscalers: map[schema.GroupVersionResource][]*table[*unstructured.Unstructured]{}}
 	for _, namespace := range opts.Namespaces {
 		for _, resource := range []schema.GroupVersionResource{cluster.HPAResource, cluster.ScaledObjectResource, cluster.VPAResource} {
 			t := newTable(client, client.SharedObjects, resource, namespace, opts, trim, sameAutoscaler)
@@ -123,14 +125,31 @@ func (c *Cache) Run(ctx context.Context) {
 // valid copy. The objects must not be changed, and have no status.
 func (c *Cache) Autoscalers() (*cluster.Autoscalers, bool) {
 	out := cluster.NewAutoscalers()
+	for _, tables := range c.autoscalers {
+		maps.Copy(out.Unread(), refusals(tables))
+	}
+	if namespaces.Unread(out.Unread()).All(c.namespaces) != nil {
+		return nil, false
+	}
 	for resource, tables := range c.autoscalers {
 		for _, t := range tables {
-			if !t.each(func(_ string, o *unstructured.Unstructured) { out.Add(resource, o) }) {
+			if out.Unread()[t.in] == nil && !t.each(func(_ string, o *unstructured.Unstructured) { out.Add(resource, o) }) {
 				return nil, false
 			}
 		}
 	}
 	return out, true
+}
+
+// refusals returns the namespaces whose tables may not be listed.
+func refusals[T any](tables []*table[T]) namespaces.Unread {
+	out := namespaces.Unread{}
+	for _, t := range tables {
+		if err := t.refused(); err != nil {
+			out[t.in] = err
+		}
+	}
+	return out
 }
 
 // Policies returns the policies, like [cluster.Client.Policies]. It returns false if
@@ -146,7 +165,15 @@ func (c *Cache) Policies() (p cluster.Policies, unreadable map[string]error, ok 
 // ListPolicies is like [Cache.Policies], but also returns the policies that have no effect.
 func (c *Cache) ListPolicies() (p []*v1alpha1.ScalingPolicy, unreadable map[string]error, ok bool) {
 	unreadable = map[string]error{}
+	unread := refusals(c.policies)
+	if unread.All(c.namespaces) != nil {
+		return nil, nil, false
+	}
 	for _, t := range c.policies {
+		if refusal := unread[t.in]; refusal != nil {
+			unreadable[t.in+"/"] = refusal
+			continue
+		}
 		ok := t.each(func(name string, x policy) {
 			if x.err != nil {
 				unreadable[name] = x.err

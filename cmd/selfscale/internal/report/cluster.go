@@ -245,6 +245,9 @@ func (in *input) workloadsOf(ctx context.Context, o *cli.UsageOptions, scope *cl
 		return nil, err
 	}
 	components, err := client.ComponentsUnder(ctx, *scope, scalers)
+	for _, name := range scope.Namespaces { // a report must not leave one out in silence
+		err = cmp.Or(err, scalers.Unread()[name])
+	}
 	if err != nil {
 		return nil, err
 	}
