@@ -2,8 +2,8 @@ apiVersion: v2
 name: self-scaling
 description: Predictive autoscaling that raises the floor of a HorizontalPodAutoscaler before the rise comes
 type: application
-version: 0.3.0
-appVersion: 0.3.0
+version: 0.4.0
+appVersion: 0.4.0
 # 1.29 is the first version whose Jobs retry by index unless told not to.
 kubeVersion: ">=1.29.0-0"
 keywords: [autoscaling, hpa, forecasting, argo-workflows]

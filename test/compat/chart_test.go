@@ -70,13 +70,8 @@ func chartFile(name string) []byte {
 	return must(os.ReadFile(filepath.Join(*source, "charts/self-scaling", name)))
 }
 
-func TestChartAndPolicies(t *testing.T) {
-	f := facts{}
-	var values schema
-	check(t, yaml.Unmarshal(chartFile("values.schema.json"), &values))
-	values.walk(&values, "value ", f.addSchema)
-	f.add(t, "default", must(yaml.YAMLToJSON(chartFile("values.yaml"))), exactly)
-
+// addDefinition adds the names, fields and columns of a CRD.
+func (f facts) addDefinition(t *testing.T, kind string, text []byte) {
 	var definition struct {
 		Spec struct {
 			Names    struct{ ShortNames []string }
@@ -87,21 +82,37 @@ func TestChartAndPolicies(t *testing.T) {
 			}
 		}
 	}
-	check(t, yaml.Unmarshal(chartFile("files/scalingpolicies.yaml"), &definition))
+	check(t, yaml.Unmarshal(text, &definition))
 	for _, name := range definition.Spec.Names.ShortNames {
-		f["policy short name "+name] = anything
+		f[kind+" short name "+name] = anything
 	}
 	for _, v := range definition.Spec.Versions {
-		v.Schema.OpenAPIV3Schema.walk(nil, "policy "+v.Name+" ", func(path string, s *schema) {
+		v.Schema.OpenAPIV3Schema.walk(nil, kind+" "+v.Name+" ", func(path string, s *schema) {
 			f.addSchema(path, s)
 			if s.Properties != nil {
 				f[path+" requires"] = fmt.Sprint(s.Required)
 			}
 		})
 		for _, c := range v.AdditionalPrinterColumns {
-			f["policy "+v.Name+" column "+c.Name] = anything
+			f[kind+" "+v.Name+" column "+c.Name] = anything
 		}
 	}
+}
+
+func TestTheDefinitionOfEvents(t *testing.T) {
+	f := facts{}
+	f.addDefinition(t, "event", chartFile("files/scalingevents.yaml"))
+	eachRelease(t, func(t *testing.T, r release) { r.holdsIfRecorded(t, "events", f) })
+}
+
+func TestChartAndPolicies(t *testing.T) {
+	f := facts{}
+	var values schema
+	check(t, yaml.Unmarshal(chartFile("values.schema.json"), &values))
+	values.walk(&values, "value ", f.addSchema)
+	f.add(t, "default", must(yaml.YAMLToJSON(chartFile("values.yaml"))), exactly)
+
+	f.addDefinition(t, "policy", chartFile("files/scalingpolicies.yaml"))
 	for _, m := range regexp.MustCompile(`alert: (\w+)`).FindAllSubmatch(chartFile("files/alerts.yaml"), -1) {
 		f["alert "+string(m[1])] = anything
 	}

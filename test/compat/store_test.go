@@ -4,6 +4,7 @@ package compat
 
 import (
 	"encoding/json"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -15,6 +16,8 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/self-scaling/self-scaling/forecast/network"
+	"github.com/self-scaling/self-scaling/internal/learned"
+	"github.com/self-scaling/self-scaling/internal/minute"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/columnar"
 	"github.com/self-scaling/self-scaling/store/artifact"
@@ -94,7 +97,7 @@ func lost[T any](t *testing.T, kind string, stored []byte) []string {
 }
 
 // decode reads a file, and returns the number of its rows and what is lost of them.
-func decode(t *testing.T, f artifact.File, data []byte) (rows int, breaks []string) {
+func decode(t *testing.T, store *artifact.Store, f artifact.File, data []byte) (rows int, breaks []string) {
 	var err error
 	switch rows = int(f.Rows); f.Schema {
 	case "model.v1":
@@ -105,6 +108,8 @@ func decode(t *testing.T, f artifact.File, data []byte) (rows int, breaks []stri
 		breaks = lost[workflows.Run](t, f.Schema, data)
 	case "weights.safetensors":
 		_, err = network.Decode(data)
+	case "weights.minute-1":
+		rows, err = decodeWeights(t, store, f)
 	case "dataset/1":
 		_, err = columnar.DecodeDataset(f.Key, data)
 	case "decisions.v1":
@@ -126,6 +131,17 @@ func decode(t *testing.T, f artifact.File, data []byte) (rows int, breaks []stri
 		t.Errorf("%s: %v", f.Schema, err)
 	}
 	return rows, breaks
+}
+
+// decodeWeights returns the number of workloads whose weights for real-time floors are in a file.
+func decodeWeights(t *testing.T, store *artifact.Store, f artifact.File) (int, error) {
+	var head artifact.Head
+	head.Manifest.Files = []artifact.File{f}
+	all, err := learned.Read(t.Context(), store, head, artifact.Span{})
+	for _, encoded := range all {
+		err = errors.Join(err, new(minute.Weights).Decode(encoded))
+	}
+	return len(all), err
 }
 
 func TestStoreOpensWhole(t *testing.T) {
@@ -150,7 +166,7 @@ func TestStoreOpensWhole(t *testing.T) {
 		for _, f := range slices.CompactFunc(files, func(a, b artifact.File) bool { return a.Key == b.Key }) {
 			data, err := store.GetFile(t.Context(), f)
 			check(t, err)
-			rows, more := decode(t, f, data)
+			rows, more := decode(t, store, f, data)
 			if int64(rows) != f.Rows {
 				t.Errorf("%s gives %d of its %d rows", f.Key, rows, f.Rows)
 			}
