@@ -91,11 +91,11 @@ groups:
           runbook_url: {{ $runbook }}#selfscalingmaxreplicastoolow
       - alert: SelfScalingEventBlocked
         expr: max by (namespace, event) (selfscaling_event_feasible) == 0 and max by (namespace, event) (selfscaling_event_start_timestamp_seconds) - time() < 86400
-        for: 2m
+        for: 1m
         labels: {severity: warning}
         annotations:
-          summary: The ScalingEvent {{ `{{ $labels.namespace }}/{{ $labels.event }}` }} will not get all its pods
-          description: It starts within a day, or is running. Its status names each workload that is blocked, and the command that removes the obstacle.
+          summary: The ScalingEvent {{ `{{ $labels.namespace }}/{{ $labels.event }}` }} may not get all its pods
+          description: It starts within a day, or is running. A workload is blocked, or the event is invalid, has an edit that is ignored, or cannot be checked. Its status has the causes and their remedies.
           runbook_url: {{ $runbook }}#selfscalingeventblocked
       - alert: SelfScalingBudgetLimited
         expr: max by (namespace, service, component) (selfscaling_budget_limited{mode="Auto"}) > 0

@@ -17,7 +17,7 @@ func describe(name, help string) *prometheus.Desc {
 }
 
 var (
-	feasibleDesc = describe("feasible", "1 if every workload of a ScalingEvent can get its pods, and 0 if one cannot, or if the event is invalid or selects nothing. An event that is over has no series.")
+	feasibleDesc = describe("feasible", "1 if no obstacle was found for a ScalingEvent. 0 if a workload is blocked, or if the event is invalid, has an edit that is ignored, could not be checked or selects nothing. An event that is over has no series.")
 	startDesc    = describe("start_timestamp_seconds", "When the pods of a ScalingEvent must be Ready.")
 	plannedDesc  = describe("planned_pods", "The pods that a ScalingEvent plans at its peak.")
 	readyDesc    = describe("ready_pods", "The planned pods of a ScalingEvent that are Ready.")
@@ -48,12 +48,12 @@ func (m *Collector) Collect(ch chan<- prometheus.Metric) {
 func (m *Collector) Observe(all []*schemas.ScalingEvent, now time.Time) {
 	var series []prometheus.Metric
 	for _, o := range all {
-		start, end := event.Period(o)
-		if o.Status.Phase == "" || !start.IsZero() && !now.Before(end) {
+		start, end := period(o)
+		if end.After(start) && !start.IsZero() && !now.Before(end) {
 			continue
 		}
 		feasible := 0.0
-		if t := o.Status.Total; o.Status.Phase != schemas.EventInvalid && t.Workloads > 0 && t.Blocked == 0 {
+		if t := o.Status.Total; event.Validate(o) == nil && t.Workloads > 0 && t.Blocked == 0 {
 			feasible = 1
 		}
 		for desc, value := range map[*prometheus.Desc]float64{
@@ -63,4 +63,13 @@ func (m *Collector) Observe(all []*schemas.ScalingEvent, now time.Time) {
 		}
 	}
 	m.series.Store(&series)
+}
+
+// period returns the start and the end of the plan that is carried out, which an invalid edit does not change.
+// Without a plan, they are those of the spec, as far as it has any.
+func period(e *schemas.ScalingEvent) (start, end time.Time) {
+	if e.Status.End.IsZero() {
+		return event.Period(e)
+	}
+	return e.Status.Start, e.Status.End
 }
