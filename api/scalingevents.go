@@ -2,8 +2,10 @@ package api
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -45,6 +47,9 @@ type (
 	eventListOutput struct{ Body wire.ScalingEventList }
 )
 
+// eventCheckTime limits the check of an event, which in a large cluster takes longer than other answers may.
+const eventCheckTime = 2 * time.Minute
+
 func (s *Server) addScalingEvents(api huma.API) {
 	events := s.config.ScalingEvents
 	if events == nil {
@@ -52,6 +57,7 @@ func (s *Server) addScalingEvents(api huma.API) {
 	}
 	const all, one = "/v1/scalingevents", "/v1/scalingevents/{namespace}"
 	may := func(verb string) route { return route{verb: verb, resource: "scalingevents"} }
+	checking := func(verb string) route { return route{verb: verb, resource: "scalingevents", unlimited: true} }
 	listing := route{verb: access.Get, resource: "scalingevents", filtered: true}
 	huma.Register(api, s.operation(http.MethodGet, all, "list-scaling-events", "The ScalingEvents, the oldest first", listing), s.listScalingEvents)
 	huma.Register(api, s.operation(http.MethodGet, one+"/{name}", "get-scaling-event", "One ScalingEvent, with its workloads", may(access.Get), http.StatusNotFound), s.getScalingEvent)
@@ -62,15 +68,20 @@ func (s *Server) addScalingEvents(api huma.API) {
 			if err != nil {
 				return nil, fail(ctx, err)
 			}
-			e, err := do(ctx, schemas.ScalingEvent{Namespace: namespace, Name: in.Body.Name, Spec: in.Body.Spec})
+			limited, cancel := context.WithTimeout(ctx, eventCheckTime)
+			defer cancel()
+			e, err := do(limited, schemas.ScalingEvent{Namespace: namespace, Name: in.Body.Name, Spec: in.Body.Spec})
+			if err != nil && errors.Is(limited.Err(), context.DeadlineExceeded) {
+				err = schemas.Errorf(schemas.CodeUnavailable, "the check of the event did not finish within %s, because the API server or the store answers slowly; try again, or select fewer namespaces", eventCheckTime)
+			}
 			if err != nil {
 				return nil, fail(ctx, err)
 			}
 			return &eventOutput{e}, nil
 		}
 	}
-	huma.Register(api, s.operation(http.MethodPost, one+"/check", "check-scaling-event", "Check a ScalingEvent without creating it", may(access.Get)), submit(access.Get, events.Check))
-	create := s.operation(http.MethodPost, one, "create-scaling-event", "Create a ScalingEvent, and return its check", may(access.Create), http.StatusNotFound, http.StatusConflict)
+	huma.Register(api, s.operation(http.MethodPost, one+"/check", "check-scaling-event", "Check a ScalingEvent without creating it", checking(access.Get)), submit(access.Get, events.Check))
+	create := s.operation(http.MethodPost, one, "create-scaling-event", "Create a ScalingEvent, and return its check", checking(access.Create), http.StatusNotFound, http.StatusConflict)
 	create.DefaultStatus = http.StatusCreated
 	huma.Register(api, create, submit(access.Create, events.Create))
 
