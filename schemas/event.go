@@ -12,7 +12,7 @@ type EventSpec struct {
 	Selector     LabelSelector `json:"selector" doc:"Selects workloads by the labels of their autoscaler or of the workload itself. The empty selector {} selects all."`
 	Namespaces   []string      `json:"namespaces,omitempty" maxItems:"200" doc:"The namespaces of the workloads. Only an event in the namespace of the installation may name others than its own, and it selects in all namespaces if it names none."`
 	Start        string        `json:"start,omitempty" maxLength:"35" pattern:"^[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[-+][0-9]{2}:[0-9]{2})?$" doc:"When the pods must be Ready, such as 2026-11-27T20:00 together with timeZone, or 2026-11-27T19:00:00Z. Without it, the event starts when it is created."`
-	TimeZone     string        `json:"timeZone,omitempty" maxLength:"64" doc:"The time zone of start, such as Europe/Madrid."`
+	TimeZone     string        `json:"timeZone,omitempty" maxLength:"64" doc:"The time zone of start, such as Europe/Madrid. If start has an offset, the two must agree."`
 	Duration     Duration      `json:"duration" doc:"How long the pods stay from the start on, such as 3h. It is at most 168h."`
 	RampUp       *Duration     `json:"rampUp,omitempty" doc:"The time over which the starts of the pods are spread. The default is 10m, or 0s for an event without a start."`
 	RampDown     Duration      `json:"rampDown,omitempty" doc:"The time after the end over which the floors fall. The default is 0s."`
@@ -85,7 +85,32 @@ func (s *EventSpec) validate() error {
 		}
 	}
 	_, err := s.StartTime(time.Time{})
-	return err
+	if err != nil {
+		return err
+	}
+	return s.checkOffset()
+}
+
+// startLayouts are the forms of a start, without its offset.
+var startLayouts = []string{"2006-01-02T15:04", "2006-01-02T15:04:05", "2006-01-02 15:04", time.DateTime}
+
+// checkOffset refuses a start whose offset is not that of its time zone, because either may be the mistake.
+func (s *EventSpec) checkOffset() error {
+	zone, err := time.LoadLocation(s.TimeZone)
+	if err != nil || s.TimeZone == "" {
+		return err
+	}
+	for _, layout := range startLayouts {
+		given, err := time.Parse(layout+"Z07:00", s.Start)
+		if err != nil {
+			continue
+		}
+		if there := given.In(zone); there.Format("-07:00") != given.Format("-07:00") {
+			return fmt.Errorf("start %q contradicts timeZone %s, where that is %s; remove either the offset %s or timeZone, and put start in quotes, because some YAML tools add a Z to a time without them",
+				s.Start, s.TimeZone, there.Format("2006-01-02 15:04"), given.Format("Z07:00"))
+		}
+	}
+	return nil
 }
 
 // StartTime returns the start of an event that was created at an instant.
@@ -97,7 +122,7 @@ func (s *EventSpec) StartTime(created time.Time) (time.Time, error) {
 	if s.Start == "" {
 		return created.UTC(), nil
 	}
-	for _, layout := range []string{"2006-01-02T15:04", "2006-01-02T15:04:05", "2006-01-02 15:04", time.DateTime} {
+	for _, layout := range startLayouts {
 		if at, err := time.Parse(layout+"Z07:00", s.Start); err == nil {
 			return at.UTC(), nil
 		}

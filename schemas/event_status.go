@@ -35,6 +35,20 @@ type EventStatus struct {
 
 	Warnings  []string `json:"warnings,omitempty" doc:"What needs attention although it is no obstacle, such as an invalid edit that is ignored."`
 	Unchecked []string `json:"unchecked,omitempty" doc:"What was not checked, and can still keep pods from starting, such as the room on nodes."`
+
+	Verdict string       `json:"verdict,omitempty" doc:"The result of the check in a sentence. It is absent in an Invalid event, and in a status of release 0.3.0, which observed nothing."`
+	Causes  []EventCause `json:"causes,omitempty" doc:"The obstacles of all workloads, grouped by their reason. The most frequent one is the first."`
+}
+
+// EventCause stands for all obstacles of a ScalingEvent that have one reason.
+type EventCause struct {
+	Reason    string `json:"reason" doc:"The reason of the obstacles."`
+	Workloads int32  `json:"workloads" doc:"The number of workloads that have such an obstacle."`
+	Example   string `json:"example" doc:"The first of these workloads, as namespace/service/component."`
+	Message   string `json:"message" doc:"The obstacle of that workload. A long one is shortened."`
+	Remedy    string `json:"remedy,omitempty" doc:"What removes these obstacles, in words."`
+	Command   string `json:"command,omitempty" doc:"The shell command that removes them, if it is the same for all."`
+	Commands  int32  `json:"commands,omitempty" doc:"The number of different commands that these obstacles have."`
 }
 
 // EventTotal has the sums of an [EventStatus].

@@ -2,6 +2,7 @@ package event
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -32,7 +33,13 @@ func Summarize(spec *schemas.EventSpec, s *schemas.EventStatus, now time.Time) {
 	s.Total, s.Amount = total(s), spec.Amount()
 	s.Pods = fmt.Sprintf("%d/%d", s.Total.Ready, s.Total.Planned)
 
-	feasible, reason, check := feasibility(s)
+	s.Causes = Causes(spec, s.Workloads)
+	feasible, reason, verdict := feasibility(s)
+	s.Verdict = verdict
+	check := verdict
+	if len(s.Unchecked) > 0 {
+		check += " Not checked: " + strings.Join(s.Unchecked, "; ") + "."
+	}
 	floors, waiting := 0, 0
 	for i := range s.Workloads {
 		if w := &s.Workloads[i]; w.Floor > 0 {
@@ -68,6 +75,9 @@ func total(s *schemas.EventStatus) schemas.EventTotal {
 		if len(w.Obstacles) > 0 {
 			t.Blocked++
 		}
+		if w.Held {
+			t.Held++
+		}
 		t.Before, t.Asked, t.Planned, t.Ready = t.Before+w.Before, t.Asked+w.Asked, t.Planned+w.Planned, t.Ready+w.Ready
 		t.AddedCores, t.AddedMemoryGiB, t.Cost = rounded(t.AddedCores+w.AddedCores), rounded(t.AddedMemoryGiB+w.AddedMemoryGiB), rounded(t.Cost+w.Cost)
 		if w.ObservedTimes > 0 && w.Usual != nil {
@@ -80,23 +90,21 @@ func total(s *schemas.EventStatus) schemas.EventTotal {
 	return t
 }
 
-// feasibility says whether every workload can get its pods.
+// feasibility says whether an obstacle was found.
 func feasibility(s *schemas.EventStatus) (ok bool, reason, message string) {
 	switch t := &s.Total; {
 	case t.Workloads == 0:
 		return false, "NoWorkloads", "The selector matches no workload. It is compared with the labels of autoscalers and workloads, not with those of pods."
 	case t.Blocked == 0:
-		return true, "NoObstacles", "Every workload can get its pods."
+		return true, "NoObstacles", "No obstacle was found."
 	}
 	var reasons []string
-	for i := range s.Workloads {
-		for _, o := range s.Workloads[i].Obstacles {
-			reasons = append(reasons, o.Reason)
-		}
+	for _, c := range s.Causes {
+		reasons = append(reasons, c.Reason)
 	}
 	slices.Sort(reasons)
 	return false, "Blocked", fmt.Sprintf("%d of %s will not get all the pods that the event asks for (%s).",
-		s.Total.Blocked, sizing.Count(s.Total.Workloads, "workload"), strings.Join(slices.Compact(reasons), ", "))
+		s.Total.Blocked, sizing.Count(s.Total.Workloads, "workload"), strings.Join(reasons, ", "))
 }
 
 // result compares the load of an event that is over with what it has assumed.
@@ -141,10 +149,37 @@ func Observe(s *schemas.EventStatus, peaks map[schemas.ComponentID]float64) {
 // the event concerns none of them.
 func Restrict(e schemas.ScalingEvent, visible func(namespace string) bool) (schemas.ScalingEvent, bool) {
 	all := len(e.Status.Workloads)
+	e.Status.Warnings = visibleWarnings(&e, visible)
 	e.Spec.Namespaces = slices.DeleteFunc(slices.Clone(e.Spec.Namespaces), func(name string) bool { return !visible(name) })
 	e.Status.Workloads = slices.DeleteFunc(slices.Clone(e.Status.Workloads), func(w schemas.EventWorkload) bool { return !visible(w.Namespace) })
 	if len(e.Status.Workloads) < all && e.Status.Phase != schemas.EventInvalid {
+		observed := e.Status.Verdict != ""
 		Summarize(&e.Spec, &e.Status, e.Created)
+		if !observed { // a status of release 0.3.0 must stay recognizable
+			e.Status.Verdict = ""
+		}
 	}
 	return e, visible(e.Namespace) || len(e.Status.Workloads) > 0
+}
+
+var namespaceLike = regexp.MustCompile(`[-a-z0-9]+`)
+
+// visibleWarnings returns the warnings of an event, without the text of those that name one of its
+// namespaces which the reader may not see.
+func visibleWarnings(e *schemas.ScalingEvent, visible func(namespace string) bool) []string {
+	hidden := map[string]bool{}
+	for _, name := range e.Spec.Namespaces {
+		hidden[name] = !visible(name)
+	}
+	for i := range e.Status.Workloads {
+		name := e.Status.Workloads[i].Namespace
+		hidden[name] = !visible(name)
+	}
+	out := slices.Clone(e.Status.Warnings)
+	for i, warning := range out {
+		if slices.ContainsFunc(namespaceLike.FindAllString(warning, -1), func(word string) bool { return hidden[word] }) {
+			out[i] = "The event has a warning that names a namespace which you may not see."
+		}
+	}
+	return slices.Compact(out)
 }

@@ -162,7 +162,8 @@ spec:
                 pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[-+][0-9]{2}:[0-9]{2})?$
                 type: string
               timeZone:
-                description: The time zone of start, such as Europe/Madrid.
+                description: The time zone of start, such as Europe/Madrid. If start
+                  has an offset, the two must agree.
                 maxLength: 64
                 type: string
               times:
@@ -199,6 +200,43 @@ spec:
               amount:
                 description: What the event asks for, in words.
                 type: string
+              causes:
+                description: The obstacles of all workloads, grouped by their reason.
+                  The most frequent one is the first.
+                items:
+                  properties:
+                    command:
+                      description: The shell command that removes them, if it is the
+                        same for all.
+                      type: string
+                    commands:
+                      description: The number of different commands that these obstacles
+                        have.
+                      format: int32
+                      type: integer
+                    example:
+                      description: The first of these workloads, as namespace/service/component.
+                      type: string
+                    message:
+                      description: The obstacle of that workload. A long one is shortened.
+                      type: string
+                    reason:
+                      description: The reason of the obstacles.
+                      type: string
+                    remedy:
+                      description: What removes these obstacles, in words.
+                      type: string
+                    workloads:
+                      description: The number of workloads that have such an obstacle.
+                      format: int32
+                      type: integer
+                  required:
+                  - reason
+                  - workloads
+                  - example
+                  - message
+                  type: object
+                type: array
               conditions:
                 description: Feasible is True if no obstacle was found. PodsReady
                   is True while the planned pods are Ready. Ended is True afterwards.
@@ -324,6 +362,11 @@ spec:
                 items:
                   type: string
                 type: array
+              verdict:
+                description: The result of the check in a sentence. It is absent in
+                  an Invalid event, and in a status of release 0.3.0, which observed
+                  nothing.
+                type: string
               warnings:
                 description: What needs attention although it is no obstacle, such
                   as an invalid edit that is ignored.
