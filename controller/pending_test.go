@@ -96,12 +96,12 @@ func (s *shop) values(name string) string {
 	return fmt.Sprint(least, target)
 }
 
-// ready updates the status of the policy, and returns its condition Ready.
+// ready updates the status of the policy, and returns its condition FloorsReady.
 func (s *shop) ready() string {
 	s.turn("components")
 	p, err := s.client.Policy(s.Context(), "default", "shop")
 	s.must(err)
-	c := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionReady)
+	c := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionFloorsReady)
 	return fmt.Sprint(c.Status, " ", c.Reason, ": ", c.Message)
 }
 
@@ -129,14 +129,14 @@ func TestTheControllerWritesWhatARunCouldNot(t *testing.T) {
 	}
 	same(t, "the HPA that accepts its floor, with the user's target", "6 70", s.values("web"))
 	same(t, "attempts at the other one in a minute", 6, s.attempts["db"])
-	same(t, "Ready", "False FloorNotApplied: db: the floor of 6 is not on the autoscaler: timeout", s.ready())
+	same(t, "FloorsReady", "False FloorNotApplied: db: the floor of 6 is not on the autoscaler: timeout", s.ready())
 	same(t, "the series of the alert", "selfscaling_floors_not_applied 1", s.notApplied())
 
 	s.frozen = ""
 	s.at("12:02")
 	s.turn("pending")
 	same(t, "the other one after the freeze", "6 70", s.values("db"))
-	same(t, "Ready", scaled, s.ready())
+	same(t, "FloorsReady", scaled, s.ready())
 	same(t, "the series of the alert", "selfscaling_floors_not_applied 0", s.notApplied())
 
 	clear(s.attempts)

@@ -49,9 +49,11 @@ type ComponentSettings struct {
 
 // The conditions of a policy.
 const (
-	// ConditionReady is True where every component in mode Auto is carried out,
-	// or would be.
+	// ConditionReady is True if the settings of the policy are valid. Helm and Flux wait for it, so
+	// it depends on nothing else.
 	ConditionReady = "Ready"
+	// ConditionFloorsReady is True if every workload in mode Auto has its floor, or needs none.
+	ConditionFloorsReady = "FloorsReady"
 	// ConditionConflict is True where somebody else owns the number of replicas
 	// of a component, so that it is left alone.
 	ConditionConflict = "Conflict"
@@ -64,6 +66,8 @@ const (
 // ScalingPolicyStatus is what became of the policy. It belongs to the
 // controller.
 type ScalingPolicyStatus struct {
+	// ObservedGeneration is no longer written, because Helm and Flux would wait for the controller
+	// after each edit. Each condition has the generation that it is about.
 	ObservedGeneration int64              `json:"observedGeneration,omitempty"`
 	Conditions         []metav1.Condition `json:"conditions,omitempty"`
 	// Mode is the service's mode in words, which the spec need not be (see

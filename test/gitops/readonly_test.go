@@ -27,7 +27,7 @@ func TestAReadOnlyTrialWritesToNoAutoscaler(t *testing.T) {
 	}
 	const remedy = "--set readOnly=false"
 	check(t, eventually(func() error {
-		ready := must(run("", "kubectl", "get", "scalingpolicy/w0", "--namespace=trial", `--output=jsonpath={.status.conditions[?(@.type=="Ready")].message} {.status.components[0].floor}`))
+		ready := must(run("", "kubectl", "get", "scalingpolicy/w0", "--namespace=trial", `--output=jsonpath={.status.conditions[?(@.type=="FloorsReady")].message} {.status.components[0].floor}`))
 		return is(strings.Contains(ready, remedy) && !strings.HasSuffix(ready, " "), true)
 	}))
 	said := must(run("", "sh", "-c", `"$0" manage trial/w1 --mode Auto --server="$1" 2>&1`, *selfscale, s.url))

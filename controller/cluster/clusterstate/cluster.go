@@ -453,7 +453,7 @@ func differs(a, b *v1alpha1.ScalingPolicyStatus) bool {
 		return true
 	}
 	for i := range a.Conditions {
-		if a.Conditions[i].Status != b.Conditions[i].Status || a.Conditions[i].Reason != b.Conditions[i].Reason {
+		if a.Conditions[i].Status != b.Conditions[i].Status || a.Conditions[i].Reason != b.Conditions[i].Reason || a.Conditions[i].ObservedGeneration != b.Conditions[i].ObservedGeneration {
 			return true
 		}
 	}

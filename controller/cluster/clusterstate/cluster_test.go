@@ -273,7 +273,7 @@ func TestPublishWritesWhatHasChanged(t *testing.T) {
 	publish(1)
 	o := f.server.Get("scalingpolicies", "default", "gone")
 	conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
-	if first := conditions[0].(map[string]any); first["reason"] != "NoComponents" || first["status"] != "False" {
+	if first := conditions[1].(map[string]any); first["reason"] != "NoComponents" || first["status"] != "False" {
 		t.Errorf("condition of a service that is gone is %v", first)
 	}
 }
@@ -323,6 +323,7 @@ func TestStatus(t *testing.T) {
 	condition := func(typ string, status metav1.ConditionStatus, reason, message string, since time.Time) metav1.Condition {
 		return metav1.Condition{Type: typ, Status: status, Reason: reason, Message: message, ObservedGeneration: 3, LastTransitionTime: metav1.NewTime(since)}
 	}
+	valid := condition("Ready", metav1.ConditionTrue, "Valid", "the settings are valid; the condition FloorsReady says whether they are carried out", noon)
 	calm := condition("Conflict", metav1.ConditionFalse, "NoConflict", "nothing else controls the replicas of these workloads", noon)
 	auto := schemas.Auto
 	p := &v1alpha1.ScalingPolicy{Spec: v1alpha1.ScalingPolicySpec{Service: "shop", Settings: schemas.Settings{Mode: &auto}}}
@@ -334,7 +335,7 @@ func TestStatus(t *testing.T) {
 		want   v1alpha1.ScalingPolicyStatus
 	}{
 		{"all is carried out", v1alpha1.ScalingPolicyStatus{}, []controller.State{shadow, good}, v1alpha1.ScalingPolicyStatus{
-			Conditions:   []metav1.Condition{condition("Ready", metav1.ConditionTrue, "Scaled", "every workload in mode Auto has its floor, or needs none", noon), calm},
+			Conditions:   []metav1.Condition{valid, condition("FloorsReady", metav1.ConditionTrue, "Scaled", "every workload in mode Auto has its floor, or needs none", noon), calm},
 			LastForecast: instant(noon), MovesFloors: true, Summary: "1/2", Replicas: "db=5 web=5",
 			Components: []v1alpha1.ComponentStatus{
 				{Name: "db", Mode: schemas.Shadow, Target: "Deployment/web", Floor: &five, Reason: schemas.FloorRaised, Message: "because", LastForecast: instant(noon)},
@@ -343,37 +344,37 @@ func TestStatus(t *testing.T) {
 			},
 		}},
 		{"nothing is to be carried out", v1alpha1.ScalingPolicyStatus{}, []controller.State{with(shadow, func(s *controller.State) { s.Asked = nil })}, v1alpha1.ScalingPolicyStatus{
-			Conditions:   []metav1.Condition{condition("Ready", metav1.ConditionTrue, "NoneManaged", "no workload is in mode Auto", noon), calm},
+			Conditions:   []metav1.Condition{valid, condition("FloorsReady", metav1.ConditionTrue, "NoneManaged", "no workload is in mode Auto", noon), calm},
 			LastForecast: instant(noon), MovesFloors: true, Summary: "0/1",
 			Components: []v1alpha1.ComponentStatus{{Name: "db", Mode: schemas.Shadow, Target: "Deployment/web", Reason: schemas.FloorRaised, Message: "because", LastForecast: instant(noon)}},
 		}},
 		{"one is not, since an hour, and its last forecast is known from before", v1alpha1.ScalingPolicyStatus{
-			Conditions: []metav1.Condition{condition("Ready", metav1.ConditionFalse, "StaleSamples", "web: old", earlier), condition("Conflict", metav1.ConditionTrue, "TargetNotScalable", "web: old", earlier)},
+			Conditions: []metav1.Condition{valid, condition("FloorsReady", metav1.ConditionFalse, "StaleSamples", "web: old", earlier), condition("Conflict", metav1.ConditionTrue, "TargetNotScalable", "web: old", earlier)},
 			Components: []v1alpha1.ComponentStatus{{Name: "web", LastForecast: instant(earlier)}},
 		}, []controller.State{with(good, func(s *controller.State) {
 			s.Asked, s.Floor, s.Reason, s.Message, s.LastForecast, s.Accuracy = nil, nil, schemas.StaleSamples, "too old", time.Time{}, nil
 		})}, v1alpha1.ScalingPolicyStatus{
-			Conditions:   []metav1.Condition{condition("Ready", metav1.ConditionFalse, "StaleSamples", "web: too old", earlier), calm},
+			Conditions:   []metav1.Condition{valid, condition("FloorsReady", metav1.ConditionFalse, "StaleSamples", "web: too old", earlier), calm},
 			LastForecast: instant(earlier), MovesFloors: true, Summary: "0/1",
 			Components: []v1alpha1.ComponentStatus{{Name: "web", Mode: schemas.Auto, Target: "Deployment/web", Reason: schemas.StaleSamples, Message: "too old", LastForecast: instant(earlier)}},
 		}},
 		{"somebody else is in charge", v1alpha1.ScalingPolicyStatus{}, []controller.State{with(good, func(s *controller.State) {
 			s.Asked, s.Floor, s.Reason, s.Message, s.Conflict = nil, nil, schemas.TargetNotScalable, "two autoscalers", "two autoscalers"
 		})}, v1alpha1.ScalingPolicyStatus{
-			Conditions: []metav1.Condition{condition("Ready", metav1.ConditionFalse, "TargetNotScalable", "web: two autoscalers", noon),
+			Conditions: []metav1.Condition{valid, condition("FloorsReady", metav1.ConditionFalse, "TargetNotScalable", "web: two autoscalers", noon),
 				condition("Conflict", metav1.ConditionTrue, "TargetNotScalable", "web: two autoscalers", noon)},
 			LastForecast: instant(noon), MovesFloors: true, Summary: "0/1",
 			Components: []v1alpha1.ComponentStatus{{Name: "web", Mode: schemas.Auto, Target: "Deployment/web", Reason: schemas.TargetNotScalable, Message: "two autoscalers", LastForecast: instant(noon), Accuracy: map[schemas.Resource]int32{schemas.CPU: 93}}},
 		}},
 		{"its policy cannot be followed", v1alpha1.ScalingPolicyStatus{}, []controller.State{{Component: controller.Component{ID: id("web"), Problem: "maxReplicas must be"}, Reason: schemas.TargetNotScalable, Message: "maxReplicas must be"}}, v1alpha1.ScalingPolicyStatus{
-			Conditions: []metav1.Condition{condition("Ready", metav1.ConditionFalse, "InvalidPolicy", "web: maxReplicas must be", noon), calm},
+			Conditions: []metav1.Condition{valid, condition("FloorsReady", metav1.ConditionFalse, "InvalidPolicy", "web: maxReplicas must be", noon), calm},
 			Summary:    "0/1", Components: []v1alpha1.ComponentStatus{{Name: "web", Reason: schemas.TargetNotScalable, Message: "maxReplicas must be"}},
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p := p.DeepCopy()
 			p.Status = tt.before
-			tt.want.ObservedGeneration, tt.want.Mode = 3, schemas.Auto
+			tt.want.Mode = schemas.Auto
 			got := clusterstate.Status(p, tt.states, noon)
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("status (-want +got):\n%s", diff)

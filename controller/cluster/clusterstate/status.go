@@ -19,6 +19,7 @@ const (
 	reasonScaled       = "Scaled"       // every component in mode Auto has its floor
 	reasonNoneManaged  = "NoneManaged"  // no component is in mode Auto
 	reasonNoComponents = "NoComponents" // no workload belongs to this policy; check its namespace and spec.service
+	reasonValid        = "Valid"
 	reasonInvalid      = "InvalidPolicy"
 	reasonUnapplied    = "FloorNotApplied" // an autoscaler is below its floor
 	reasonReadOnly     = "ReadOnly"        // mode Auto is set in a read-only installation
@@ -32,11 +33,7 @@ const (
 // which are sorted. It keeps values of the old status that the controller does not
 // know after a restart.
 func Status(p *v1alpha1.ScalingPolicy, states []controller.State, now time.Time) v1alpha1.ScalingPolicyStatus {
-	s := v1alpha1.ScalingPolicyStatus{
-		ObservedGeneration: p.Generation,
-		Mode:               p.Mode(),
-		Note:               note(p, states),
-	}
+	s := v1alpha1.ScalingPolicyStatus{Mode: p.Mode(), Note: note(p, states)}
 	before := map[string]*v1alpha1.ComponentStatus{}
 	for i := range p.Status.Components {
 		before[p.Status.Components[i].Name] = &p.Status.Components[i]
@@ -60,7 +57,7 @@ func Status(p *v1alpha1.ScalingPolicy, states []controller.State, now time.Time)
 	for _, c := range p.Status.Conditions {
 		s.Conditions = append(s.Conditions, *c.DeepCopy())
 	}
-	conditions := []metav1.Condition{ready(states), conflict(states)}
+	conditions := []metav1.Condition{ready(p), floorsReady(states), conflict(states)}
 	if i := slices.IndexFunc(s.Components, func(c v1alpha1.ComponentStatus) bool { return c.Warning != "" }); i >= 0 {
 		conditions = append(conditions, metav1.Condition{
 			Type: v1alpha1.ConditionMaxReplicasTooLow, Status: metav1.ConditionTrue, Reason: "ForecastNeedsMore", Message: s.Components[i].Name + ": " + s.Components[i].Warning,
@@ -75,11 +72,16 @@ func Status(p *v1alpha1.ScalingPolicy, states []controller.State, now time.Time)
 	} else {
 		meta.RemoveStatusCondition(&s.Conditions, v1alpha1.ConditionBudgetLimited)
 	}
+	setConditions(&s, p, now, conditions...)
+	return s
+}
+
+func setConditions(s *v1alpha1.ScalingPolicyStatus, p *v1alpha1.ScalingPolicy, now time.Time, conditions ...metav1.Condition) {
 	for _, c := range conditions {
-		c.ObservedGeneration, c.LastTransitionTime = p.Generation, metav1.NewTime(now)
+		c.ObservedGeneration = p.Generation
+		c.LastTransitionTime = metav1.NewTime(now)
 		meta.SetStatusCondition(&s.Conditions, c)
 	}
-	return s
 }
 
 // note says what overrides the mode of a service.
@@ -104,12 +106,12 @@ func note(p *v1alpha1.ScalingPolicy, states []controller.State) string {
 
 // overridden returns the status of a policy that has no effect, because another one counts.
 func overridden(p, counts *v1alpha1.ScalingPolicy, now time.Time) v1alpha1.ScalingPolicyStatus {
-	s := v1alpha1.ScalingPolicyStatus{ObservedGeneration: p.Generation, Note: "overridden by " + counts.Name}
-	if was := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionReady); was != nil {
-		s.Conditions = []metav1.Condition{*was}
-	}
-	meta.SetStatusCondition(&s.Conditions, metav1.Condition{
-		Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, ObservedGeneration: p.Generation, LastTransitionTime: metav1.NewTime(now), Reason: reasonOverridden,
+	s := v1alpha1.ScalingPolicyStatus{Note: "overridden by " + counts.Name}
+	s.Conditions = slices.DeleteFunc(slices.Clone(p.Status.Conditions), func(c metav1.Condition) bool {
+		return c.Type != v1alpha1.ConditionReady && c.Type != v1alpha1.ConditionFloorsReady
+	})
+	setConditions(&s, p, now, ready(p), metav1.Condition{
+		Type: v1alpha1.ConditionFloorsReady, Status: metav1.ConditionFalse, Reason: reasonOverridden,
 		Message: "this policy has no effect, because " + v1alpha1.Kind + " " + counts.Name + " covers the same workloads and takes precedence; delete one of the two",
 	})
 	return s
@@ -147,9 +149,24 @@ func instant(t time.Time) *metav1.Time {
 	return &out
 }
 
-// ready returns the condition that every component in mode Auto has its floor.
-func ready(states []controller.State) metav1.Condition {
-	c := metav1.Condition{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: reasonScaled, Message: "every workload in mode Auto has its floor, or needs none"}
+// ready returns the condition that each setting of a policy is valid. A deployment that has the policy waits for
+// it, so it depends on neither the workloads, nor the defaults, nor the state of the installation.
+func ready(p *v1alpha1.ScalingPolicy) metav1.Condition {
+	var problems []string
+	p.Spec.Check(func(name, message string) { problems = append(problems, name+": "+message) })
+	for i := range p.Spec.Components {
+		c := &p.Spec.Components[i]
+		c.Check(func(name, message string) { problems = append(problems, c.Name+": "+name+": "+message) })
+	}
+	if len(problems) > 0 {
+		return metav1.Condition{Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: reasonInvalid, Message: problems[0]}
+	}
+	return metav1.Condition{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: reasonValid, Message: "the settings are valid; the condition FloorsReady says whether they are carried out"}
+}
+
+// floorsReady returns the condition that every component in mode Auto has its floor.
+func floorsReady(states []controller.State) metav1.Condition {
+	c := metav1.Condition{Type: v1alpha1.ConditionFloorsReady, Status: metav1.ConditionTrue, Reason: reasonScaled, Message: "every workload in mode Auto has its floor, or needs none"}
 	managed := false
 	for i := range states {
 		s := &states[i]

@@ -12,8 +12,18 @@ import (
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
-// reasonReleased is the reason of the condition Ready after an uninstall.
+// reasonReleased is the reason of the conditions after an uninstall.
 const reasonReleased = "Released"
+
+// released are the conditions after an uninstall. Nobody will write them again, so Ready must let the
+// deployments pass that still have the policy.
+var released = []metav1.Condition{
+	{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: reasonReleased, Message: "the policy has no effect while self-scaling does not run"},
+	{
+		Type: v1alpha1.ConditionFloorsReady, Status: metav1.ConditionFalse, Reason: reasonReleased,
+		Message: "self-scaling was uninstalled, or selfscale release was run: every floor is released, and your own minReplicas applies",
+	},
+}
 
 // Forget replaces the status of each policy in the namespaces or, if none is given, in all of
 // them. The policies stay, and would otherwise go on to show floors that nobody holds. A
@@ -31,14 +41,14 @@ func Forget(ctx context.Context, client *cluster.Client, namespaces ...string) e
 		if len(p.Status.Conditions) == 0 { // no controller has seen it
 			continue
 		}
-		status := v1alpha1.ScalingPolicyStatus{ObservedGeneration: p.Generation, Names: p.Status.Names}
-		if was := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionReady); was != nil {
-			status.Conditions = []metav1.Condition{*was}
+		status := v1alpha1.ScalingPolicyStatus{Names: p.Status.Names}
+		for _, c := range released {
+			if was := meta.FindStatusCondition(p.Status.Conditions, c.Type); was != nil {
+				status.Conditions = append(status.Conditions, *was)
+			}
+			c.ObservedGeneration = p.Generation
+			meta.SetStatusCondition(&status.Conditions, c)
 		}
-		meta.SetStatusCondition(&status.Conditions, metav1.Condition{
-			Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, ObservedGeneration: p.Generation, Reason: reasonReleased,
-			Message: "self-scaling was uninstalled, or selfscale release was run: every floor is released, and your own minReplicas applies",
-		})
 		_, err := client.UpdateStatus(ctx, p, status)
 		errs = append(errs, err)
 	}

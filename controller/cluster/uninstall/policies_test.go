@@ -2,6 +2,7 @@ package uninstall_test
 
 import (
 	"net/http"
+	"slices"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -57,11 +58,15 @@ func TestAPolicyShowsNoFloorThatNobodyHolds(t *testing.T) {
 	}
 	status := server.Get("scalingpolicies", "prod", "shop").Object["status"].(map[string]any)
 	conditions := status["conditions"].([]any)
-	ready := conditions[0].(map[string]any)
-	if len(conditions) != 1 || ready["type"] != "Ready" || ready["status"] != "False" || ready["reason"] != "Released" {
-		t.Errorf("conditions are %v, want Ready=False for the reason Released", conditions)
+	var got []string
+	for _, c := range conditions {
+		c := c.(map[string]any)
+		got = append(got, c["type"].(string)+" "+c["status"].(string)+" "+c["reason"].(string))
 	}
-	for _, field := range []string{"mode", "summary", "replicas", "movesFloors", "components"} {
+	if want := []string{"Ready True Released", "FloorsReady False Released"}; !slices.Equal(got, want) {
+		t.Errorf("conditions are %q, want %q", got, want)
+	}
+	for _, field := range []string{"observedGeneration", "mode", "summary", "replicas", "movesFloors", "components"} {
 		if v, ok := status[field]; ok {
 			t.Errorf("status still has %s: %v", field, v)
 		}

@@ -22,8 +22,8 @@ spec:
     - {name: Service, type: string, jsonPath: .spec.service}
     - {name: Mode, type: string, jsonPath: .status.mode}
     - {name: Floors, type: string, jsonPath: .status.summary, description: 'workloads that have a floor, out of all workloads of the policy'}
-    - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
-    - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+    - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="FloorsReady")].status', description: 'the condition FloorsReady: whether every workload in mode Auto has its floor, or needs none'}
+    - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="FloorsReady")].reason'}
     - {name: Forecast, type: date, jsonPath: .status.lastForecast}
     - {name: Announced, type: string, jsonPath: .status.nextFloor, description: the next scheduled floor}
     - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
@@ -80,7 +80,7 @@ spec:
             description: The current state of the group and of each of its workloads.
             type: object
             properties:
-              observedGeneration: {type: integer, format: int64}
+              observedGeneration: {type: integer, format: int64, description: 'Absent, so that no deployment waits for the controller. Each condition has the generation that it is about.'}
               mode: {type: string, enum: ["Off", "Shadow", "Auto"]}
               lastForecast: {type: string, format: date-time}
               movesFloors: {type: boolean, description: Whether the controller also changes floors between pipeline runs.}
@@ -99,6 +99,7 @@ spec:
                     target: {type: string, description: 'The workload, such as Deployment/web.'}
                     instance: {type: string, description: The value of its label app.kubernetes.io/instance.}
               conditions:
+                description: Ready is True if the settings are valid. FloorsReady is True if every workload in mode Auto has its floor, or needs none.
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
