@@ -141,6 +141,7 @@ var heavy = map[string][]string{
 	"github.com/minio/":                    {"store/artifact/s3bucket", "test/..."},
 	"github.com/argoproj/":                 {"workflows/argo", "test/..."},
 	"k8s.io/client-go/":                    {"controller/cluster/...", "api/access/kubernetes", "workflows/argo", "workflows/batch", "test/..."},
+	"k8s.io/component-helpers/":            {"controller/cluster"},
 	"k8s.io/metrics/":                      {"controller/cluster/...", "test/..."},
 	"k8s.io/api/":                          {"controller/cluster/...", "autoscaler/plugins/manifest", "controller/installation", "api/access/kubernetes", "cmd/...", "workflows/batch", "test/..."},
 	"k8s.io/apimachinery/":                 {"schemas/v1alpha1", "internal/defaults", "controller/cluster/...", "api/access/kubernetes", "autoscaler/plugins/manifest", "cmd/...", "workflows/argo", "workflows/batch", "workflows/change", "test/..."},

@@ -58,6 +58,27 @@ type Component struct {
 	LabelsUnknown  bool
 	// Defaults are the entries of [Scope.Defaults] for its namespace.
 	Defaults defaults.List
+
+	// OneByOne means that it is a StatefulSet with the policy OrderedReady, which creates a pod only when the one
+	// before is Ready. So n further pods take n times LeadTime.
+	OneByOne bool
+	// ReplicaFailure is the message of the workload's condition of that name: why the API server refuses its pods,
+	// such as for a quota or an admission rule. It is empty without that condition. A StatefulSet never has it: its
+	// refused pods show only in that Target.CurrentReplicas stays below Replicas.
+	ReplicaFailure string
+	// Unscheduled are its Pending pods that have no node, with the scheduler's reason and message. Every new pod is
+	// among them for a moment, so mind Since.
+	Unscheduled WaitingPods
+	// Failing are its pods that have a node, and a container that cannot start. The reason is that of the container,
+	// such as ImagePullBackOff, CreateContainerConfigError or CrashLoopBackOff.
+	Failing WaitingPods
+	// Starting are its other Pending pods. They pull images, mount volumes or run init containers, and report no
+	// error. Only a wait far beyond LeadTime shows that one is stuck.
+	Starting WaitingPods
+
+	footprint    *footprint // of the pod or template that Requests are from
+	keptClaims   []claim    // of a StatefulSet, whose pods are numbered from firstOrdinal
+	firstOrdinal int32
 }
 
 // Ref returns the reference to the workload.
@@ -156,11 +177,12 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 		if p.Ready {
 			out.Ready++
 		}
+		out.countWait(p.wait)
 	}
 	sizing, leads := w.sizing(f), f.leads()
 	out.LeadTime, out.Starts = LeadTime(leads), len(leads)
 	if sizing != nil {
-		out.Requests, out.Limits, out.Extended = sizing.Requests, sizing.Limits, sizing.extended
+		out.setSize(sizing.Requests, sizing.Limits, sizing.footprint)
 	}
 	if f.err != nil {
 		out.unknown(f.err)
@@ -180,9 +202,20 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 	out.Target.Scalable, out.TargetUID, out.Replicas = true, l.uid, l.replicas
 	out.WorkloadLabels, out.LabelsUnknown = l.labels, l.labelsUnknown
 	if sizing == nil && l.requests != nil {
-		out.Requests, out.Limits, out.Extended = l.requests, l.limits, l.extended
+		out.setSize(l.requests, l.limits, l.footprint)
 	}
+	out.OneByOne = l.oneByOne
+	out.keptClaims = l.keptClaims
+	out.firstOrdinal = l.firstOrdinal
+	out.ReplicaFailure = w.replicaFailure(ctx, l, len(f.pods))
 	return out
+}
+
+func (c *Component) setSize(requests, limits schemas.Requests, pod *footprint) {
+	c.Requests = requests
+	c.Limits = limits
+	c.Extended = pod.extended()
+	c.footprint = pod
 }
 
 func (c *Component) unknown(err error) {

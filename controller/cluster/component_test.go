@@ -188,7 +188,7 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minRe
 		Requests: schemas.Requests{schemas.CPU: 1.35}, // b requests no memory, so that the pod's is not known
 		Limits:   schemas.Requests{}, LeadTime: 90 * time.Second, Starts: 1,
 	}
-	if diff := cmp.Diff(want, components[0], cmpopts.IgnoreFields(cluster.Component{}, "Owner")); diff != "" {
+	if diff := cmp.Diff(want, components[0], cmpopts.IgnoreFields(cluster.Component{}, "Owner"), cmpopts.IgnoreUnexported(cluster.Component{})); diff != "" {
 		t.Errorf("component (-want +got):\n%s", diff)
 	}
 	p := components[0].BasePolicy()

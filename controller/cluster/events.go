@@ -2,10 +2,6 @@ package cluster
 
 import (
 	"encoding/json"
-	"math"
-
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -32,23 +28,4 @@ func (a *Autoscaler) Event() string {
 		return e.Name
 	}
 	return ""
-}
-
-// QuotaNeeded returns the limits that a quota needs so that all that is used of it, or promised to floors, is
-// within the share that floors may take. It has only those that are too low.
-func QuotaNeeded(q *corev1.ResourceQuota) corev1.ResourceList {
-	out := corev1.ResourceList{}
-	for name, hard := range q.Status.Hard {
-		used := q.Status.Used[name]
-		needed := used.AsApproximateFloat64() / (1 - spare)
-		if needed <= hard.AsApproximateFloat64() {
-			continue
-		}
-		unit := 1.0
-		if needed > 1<<20 { // bytes
-			unit = 1 << 20
-		}
-		out[name] = *resource.NewQuantity(int64((math.Floor(needed/unit)+1)*unit), hard.Format)
-	}
-	return out
 }

@@ -65,8 +65,9 @@ type Pod struct {
 
 	untilRunning time.Duration // the first part of Lead
 	placement    placement
-	extended     map[corev1.ResourceName]float64
-	podLevel     bool // it sets resources as a whole
+	footprint    *footprint
+	wait         *wait // nil if it has started
+	podLevel     bool  // it sets resources as a whole
 }
 
 // Scaled has the state of a component's workload and autoscaler.
@@ -165,8 +166,9 @@ func newPod(id schemas.ComponentID, p *corev1.Pod) *Pod {
 	out := &Pod{
 		Component: id, Namespace: p.Namespace, Name: p.Name, Created: p.CreationTimestamp.Time,
 		Running:  p.Status.Phase == corev1.PodRunning,
-		Requests: PodRequests(&p.Spec), Limits: PodLimits(&p.Spec), placement: placementOf(p), extended: extended(&p.Spec), podLevel: p.Spec.Resources != nil,
+		Requests: PodRequests(&p.Spec), Limits: PodLimits(&p.Spec), placement: placementOf(p), podLevel: p.Spec.Resources != nil,
 		Labels: p.Labels, Owner: metav1.GetControllerOfNoCopy(p), untilRunning: untilRunning(p),
+		footprint: footprintOf(&p.Spec), wait: waitOf(p),
 	}
 	if out.Owner != nil {
 		owner := *out.Owner // a copy, so that the page can be freed

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -19,25 +18,6 @@ func PodRequests(spec *corev1.PodSpec) schemas.Requests {
 // PodLimits is [PodRequests] for limits.
 func PodLimits(spec *corev1.PodSpec) schemas.Requests {
 	return podTotal(spec, func(r *corev1.ResourceRequirements) corev1.ResourceList { return r.Limits })
-}
-
-// extended returns what the containers of a pod ask for besides CPU, memory and disk, such as GPUs.
-// A template may have only the limit of these, which is the request, too.
-func extended(spec *corev1.PodSpec) (out map[corev1.ResourceName]float64) {
-	for i := range spec.Containers {
-		asked := corev1.ResourceList{}
-		maps.Copy(asked, spec.Containers[i].Resources.Limits)
-		maps.Copy(asked, spec.Containers[i].Resources.Requests)
-		for name, q := range asked {
-			if name != corev1.ResourceCPU && name != corev1.ResourceMemory && name != corev1.ResourceEphemeralStorage && q.Sign() > 0 {
-				if out == nil {
-					out = map[corev1.ResourceName]float64{}
-				}
-				out[name] += q.AsApproximateFloat64()
-			}
-		}
-	}
-	return out
 }
 
 func podTotal(spec *corev1.PodSpec, of func(*corev1.ResourceRequirements) corev1.ResourceList) schemas.Requests {

@@ -33,6 +33,10 @@ func TestAFullClusterHasNoRoomForMore(t *testing.T) {
 		{"a pod waits for its one node", strings.Replace(pending("a", "{cpu: 1m}", full, time.Hour), "containers:",
 			"affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [n1]}]}]}}}, containers:", 1), false},
 		{"a pod waits for the zone of its volume", strings.Replace(pending("a", "{cpu: 1m}", full, time.Hour), "containers:", "volumes: [{name: v, persistentVolumeClaim: {claimName: v}}], containers:", 1), false},
+		{"a pod of a lower priority waits", strings.Replace(pending("a", "{cpu: 1m}", full, time.Hour), "containers:", "priority: -10, containers:", 1), false},
+		{"a pod of a higher priority waits", strings.Replace(pending("a", "{cpu: 1m}", full, time.Hour), "containers:", "priority: 10, containers:", 1), true},
+		{"a pod that preempts none waits", strings.Replace(pending("a", "{cpu: 1m}", full, time.Hour), "containers:", "preemptionPolicy: Never, containers:", 1), false},
+		{"a pod with a large init container waits", strings.Replace(pending("a", "{cpu: 1m}", full, time.Hour), "containers:", "initContainers: [{name: i, resources: {requests: {cpu: 8}}}], containers:", 1), false},
 		{"a larger pod waits", pending("a", "{cpu: 2, memory: 1Mi}", full, time.Hour), false},
 		{"a pod waits for a node of another kind", pending("a", "{cpu: 1m}", "0/3 nodes are available: 3 node(s) didn't match Pod's node affinity/selector.", time.Hour), false},
 	} {
@@ -50,11 +54,17 @@ func TestAFullClusterHasNoRoomForMore(t *testing.T) {
 	}
 }
 
+func TestAFullClusterNamesNoPodOfAnotherNamespace(t *testing.T) {
+	_, client := start(t, webWith("", requests)+pending("merger, namespace: secret", "{cpu: 1m}", "0/3 nodes are available: 3 Insufficient cpu.", time.Hour))
+	c, _ := firstUnderQuotas(t, client)
+	if why := c.Target.CapacityReason; !strings.Contains(why, "full") || strings.Contains(why, "merger") || strings.Contains(why, "secret") {
+		t.Errorf("the team reads %q", why)
+	}
+}
+
 // Floors leave a tenth of a quota to others.
 func TestAQuotaLimitsTheRoom(t *testing.T) {
-	quota := func(spec, hard, used string) string {
-		return fmt.Sprintf("apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: team}\nspec: {%s}\nstatus: {hard: {%s}, used: {%s}}\n---\n", spec, hard, used)
-	}
+	quota := func(spec, hard, used string) string { return resourceQuota("team", spec, hard, used) }
 	for _, tt := range []struct {
 		name, documents string
 		want            int32 // -1 for unknown
@@ -74,8 +84,8 @@ func TestAQuotaLimitsTheRoom(t *testing.T) {
 			server.Fail = func(_, path string) *apierrors.StatusError {
 				return apierrors.NewForbidden(schema.GroupResource{Resource: "resourcequotas"}, "", nil)
 			}
-			if quotas, err := client.Quotas(t.Context(), cluster.Scope{}); err != nil || len(quotas) > 0 {
-				t.Errorf("without the permission: %v, %v; want nothing", quotas, err)
+			if quotas, err := client.Quotas(t.Context(), cluster.Scope{}); err != nil || !quotas.Refused("default") {
+				t.Errorf("without the permission: %v, %v; want no error, and a refusal on record", quotas, err)
 			}
 		})
 	}

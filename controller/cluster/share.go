@@ -57,6 +57,9 @@ func (p *Pod) shareWith(other *Pod) {
 	if p.Component == other.Component {
 		p.Component = other.Component // its texts
 	}
+	if reflect.DeepEqual(p.footprint, other.footprint) {
+		p.footprint = other.footprint
+	}
 	if reflect.DeepEqual(p.placement, other.placement) {
 		p.placement = other.placement
 	}

@@ -75,8 +75,14 @@ type workload struct {
 	template map[string]string
 	requests schemas.Requests
 	limits   schemas.Requests
-	extended map[corev1.ResourceName]float64
 	replicas int32
+
+	footprint *footprint // of the template; nil if that is unknown
+	failure   string     // see [Component.ReplicaFailure]
+	// Of a StatefulSet:
+	oneByOne     bool
+	keptClaims   []claim
+	firstOrdinal int32
 
 	labels        map[string]string // of the object itself
 	labelsUnknown bool
@@ -143,7 +149,7 @@ func (w *workloads) list(ctx context.Context, names []string) error {
 	return w.scalers.unread.Each(names, func(ns string) error {
 		err := pages(ctx, "deployments", func() {}, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
 			return each(ctx, w.client, Deployments, ns, opts, "", func(d *appsv1.Deployment) {
-				w.add("Deployment", &d.ObjectMeta, d.Spec.Selector, &d.Spec.Template, d.Spec.Replicas)
+				w.add("Deployment", &d.ObjectMeta, d.Spec.Selector, &d.Spec.Template, d.Spec.Replicas).failure = deploymentFailure(d)
 			})
 		})
 		if err != nil {
@@ -151,7 +157,7 @@ func (w *workloads) list(ctx context.Context, names []string) error {
 		}
 		err = pages(ctx, "statefulsets", func() {}, func(ctx context.Context, opts metav1.ListOptions) (string, error) {
 			return each(ctx, w.client, StatefulSets, ns, opts, "", func(s *appsv1.StatefulSet) {
-				w.add("StatefulSet", &s.ObjectMeta, s.Spec.Selector, &s.Spec.Template, s.Spec.Replicas)
+				w.add("StatefulSet", &s.ObjectMeta, s.Spec.Selector, &s.Spec.Template, s.Spec.Replicas).setStateful(s)
 			})
 		})
 		if err != nil {
@@ -165,7 +171,7 @@ func (w *workloads) list(ctx context.Context, names []string) error {
 	})
 }
 
-func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.LabelSelector, template *corev1.PodTemplateSpec, replicas *int32) {
+func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.LabelSelector, template *corev1.PodTemplateSpec, replicas *int32) *workload {
 	ref := Ref{m.Namespace, "apps/v1", kind, m.Name}
 	out := &workload{ref: ref, uid: string(m.UID), created: m.CreationTimestamp.Time, replicas: 1, labels: m.Labels}
 	out.setTemplate(template)
@@ -177,10 +183,23 @@ func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.Labe
 	}
 	w.known[ref.key()] = out
 	w.parents[ref] = parentOf(m)
+	return out
 }
 
 func (l *workload) setTemplate(t *corev1.PodTemplateSpec) {
-	l.template, l.requests, l.limits, l.extended = t.Labels, PodRequests(&t.Spec), PodLimits(&t.Spec), extended(&t.Spec)
+	l.template, l.requests, l.limits = t.Labels, PodRequests(&t.Spec), PodLimits(&t.Spec)
+	l.footprint = templateFootprint(&t.Spec)
+}
+
+func (l *workload) setStateful(s *appsv1.StatefulSet) {
+	l.oneByOne = s.Spec.PodManagementPolicy != appsv1.ParallelPodManagement
+	if s.Spec.Ordinals != nil {
+		l.firstOrdinal = s.Spec.Ordinals.Start
+	}
+	for i := range s.Spec.VolumeClaimTemplates {
+		t := &s.Spec.VolumeClaimTemplates[i]
+		l.keptClaims = append(l.keptClaims, claimOf(t.Name+"-"+s.Name+"-", &t.Spec))
+	}
 }
 
 func parentOf(m *metav1.ObjectMeta) *parent {

@@ -99,9 +99,9 @@
 {{- end }}
 
 {{- define "self-scaling.rules.bind" }}
-# Whether a floor leaves room for others.
+# Whether a floor leaves room for others. A claim that is left from an earlier pod needs no quota.
 - apiGroups: [""]
-  resources: [resourcequotas]
+  resources: [resourcequotas, persistentvolumeclaims]
   verbs: [list]
 {{- if not .Values.readOnly }}
 # HPAs of ours.
@@ -182,7 +182,7 @@
 {{- define "self-scaling.rules.quotas" }}
 # Whether the pods of an event have room.
 - apiGroups: [""]
-  resources: [resourcequotas]
+  resources: [resourcequotas, persistentvolumeclaims]
   verbs: [list]
 {{- end }}
 

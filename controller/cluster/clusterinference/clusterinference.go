@@ -67,8 +67,15 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	if err != nil { // a decision must not depend on them
 		env.Log.WarnContext(ctx, "the quotas of namespaces cannot be read", "error", err.Error())
 	}
+	unchecked := 0
 	for _, c := range known.Components() {
 		quotas.Limit(c)
+		if quotas.Refused(c.ID.Namespace) {
+			unchecked++
+		}
+	}
+	if unchecked > 0 {
+		env.Log.WarnContext(ctx, "some floors may exceed a quota, because listing resourcequotas is refused", "workloads", unchecked)
 	}
 	shareCeilings(known)
 	quick, err := o.Client.WithLimit(bind.QPS)

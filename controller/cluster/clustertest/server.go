@@ -51,6 +51,7 @@ func Kinds() []Kind {
 		{"v1", "ConfigMap", "configmaps", false},
 		{"v1", "Event", "events", false},
 		{"v1", "ResourceQuota", "resourcequotas", false},
+		{"v1", "PersistentVolumeClaim", "persistentvolumeclaims", false},
 		{"coordination.k8s.io/v1", "Lease", "leases", false},
 		{"apps/v1", "Deployment", "deployments", true},
 		{"apps/v1", "StatefulSet", "statefulsets", true},
