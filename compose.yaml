@@ -2,7 +2,7 @@
 #
 #   docker compose up --build
 #
-# and open http://127.0.0.1:8080/. The cluster needs the CRDs first: docs/install.md has the command,
+# and open http://127.0.0.1:8080/. The cluster needs the CRDs first: docs/reference/special-setups.md has the command,
 # under "Outside the cluster". Without a cluster, on a simulated one:
 #
 #   docker compose --profile demo up --build demo

@@ -11,7 +11,7 @@ import (
 )
 
 // If self-scaling is gone while a target of 80 % stands that was 70 % before, there are no floors
-// either. docs/figures.md says what that costs.
+// either. docs/results.md says what that costs.
 func TestARaisedTargetThatStandsAlone(t *testing.T) {
 	all, err := traces.Load()
 	if err != nil {

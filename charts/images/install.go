@@ -150,7 +150,7 @@ func (c cluster) refuseOtherMode(ctx context.Context) error {
 		err = json.Unmarshal([]byte(text), &values)
 	}
 	if err == nil && values.Mode != "standalone" {
-		err = fmt.Errorf("the context %s has an installation with Argo Workflows or Jobs; upgrade it with Helm, as docs/upgrading.md describes", c.context)
+		err = fmt.Errorf("the context %s has an installation with Argo Workflows or Jobs; upgrade it with Helm, as docs/upgrade-backup-uninstall.md describes", c.context)
 	}
 	return err
 }

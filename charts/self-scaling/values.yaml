@@ -86,7 +86,7 @@ readOnly: false
 # -- Settings for many workloads at once, as an ordered list. An entry selects workloads by `namespaces` and by a
 # label `selector`, and has any settings of a ScalingPolicy, such as {namespaces: [shop], mode: Auto}. A policy's own
 # settings take precedence, and then the first entry that has a setting. With `promoteAfter: 7d`, workloads go from
-# Shadow to Auto by their results. `maxAddedCores` limits what floors add to all of them together. See [defaults](../defaults.md).
+# Shadow to Auto by their results. `maxAddedCores` limits what floors add to all of them together. See [defaults](rules.md#defaults).
 defaults: []
 
 # The source of usage. Without Prometheus, the controller or the standalone pod reads the
@@ -289,7 +289,7 @@ training:
   # -- The shortest time between such a training and the one before it.
   interval: 6h
 
-# How long the store keeps data. docs/store.md has the sizes.
+# How long the store keeps data. docs/reference/architecture.md has the sizes.
 retention:
   # -- Deletes old data. If it is false, the store grows without limit.
   enabled: true
@@ -566,7 +566,7 @@ metrics:
     # -- Labels of the ServiceMonitor, such as those by which your Prometheus selects it.
     labels: {}
   prometheusRule:
-    # -- Creates a PrometheusRule with the alerts. docs/operations.md has their runbooks.
+    # -- Creates a PrometheusRule with the alerts. docs/alerts.md has their runbooks.
     enabled: false
     # -- Labels of the PrometheusRule, such as those by which your Prometheus selects it.
     labels: {}

@@ -1,6 +1,6 @@
 # An S3 server for self-scaling with Argo Workflows or Jobs: Versity S3 Gateway, which keeps each object
 # as a file on one volume. It reads its credentials from the Secret self-scaling-s3, as the chart does.
-# docs/store.md has the commands, under "Run an S3 server in the cluster".
+# docs/tutorial-argo.md has the commands, under "Run an S3 server".
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,5 +1,5 @@
 # A sale in the shop of shop.yaml: the workloads with the label tier=web get at least 6 pods each, for an hour.
-# docs/events.md describes all fields.
+# docs/sales-and-holidays.md describes events.
 apiVersion: self-scaling.github.io/v1alpha1
 kind: ScalingEvent
 metadata: {name: sale, namespace: shop}

@@ -27,10 +27,14 @@ type Line struct {
 	Text   string
 }
 
-// Pages returns the paths of the README and of the pages in docs, given the root of the repository.
+// Pages returns the paths of the README and of the pages in docs and its reference, given the root of the repository.
 func Pages(root string) ([]string, error) {
 	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	return append(pages, filepath.Join(root, "README.md")), err
+	if err != nil {
+		return nil, err
+	}
+	reference, err := filepath.Glob(filepath.Join(root, "docs", "reference", "*.md"))
+	return slices.Concat(pages, reference, []string{filepath.Join(root, "README.md")}), err
 }
 
 // Read returns the commands of some pages that are shown with output.

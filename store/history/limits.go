@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The limits of a file. docs/files.md states them.
+// The limits of a file. docs/reference/inputs.md states them.
 const (
 	// maxSpan is the longest time that a file may cover. In a longer file a year is probably
 	// wrong.

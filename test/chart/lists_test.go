@@ -60,9 +60,9 @@ func TestTheListOfReasons(t *testing.T) {
 	slices.Sort(rows)
 	hold(t, "../../docs/reference/reasons.md", generated+`# Reasons
 
-Each decision about a workload's [floor](../floors.md) has one of these reasons. The status of its ScalingPolicy, the command line and the metric
+Each decision about a workload's [floor](../how-it-works.md) has one of these reasons. The status of its ScalingPolicy, the command line and the metric
 `+"`selfscaling_decisions_total`"+` show the reason, and the web UI shows the label beside it.
-[Troubleshooting](../troubleshooting.md) has more remedies, and [How it decides](../how-it-decides.md#what-protects-you-from-a-bad-floor) explains the safety checks.
+[Troubleshooting](../troubleshooting.md) has more remedies, and [Rules and limits](rules.md#safety-checks) explains the safety checks.
 
 | reason | label in the web UI | meaning |
 |---|---|---|

@@ -124,7 +124,7 @@ func TestAlertsAndDashboardAskForMetricsThatThereAre(t *testing.T) {
 		}
 	}
 	convert(t, find(t, objects, "PrometheusRule", "self-scaling"), &rules)
-	manual, err := os.ReadFile("../../docs/operations.md")
+	manual, err := os.ReadFile("../../docs/alerts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,11 +135,11 @@ func TestAlertsAndDashboardAskForMetricsThatThereAre(t *testing.T) {
 			if r.Annotations["summary"] == "" || r.Annotations["description"] == "" || !slices.Contains([]string{"info", "warning", "critical"}, r.Labels["severity"]) {
 				t.Errorf("alert %s has the severity %q and the annotations %v, want a severity, a summary and a description", r.Alert, r.Labels["severity"], r.Annotations)
 			}
-			if !strings.HasSuffix(r.Annotations["runbook_url"], "/docs/operations.md#"+strings.ToLower(r.Alert)) {
-				t.Errorf("alert %s: runbook_url is %q, want the alert's heading in docs/operations.md", r.Alert, r.Annotations["runbook_url"])
+			if !strings.HasSuffix(r.Annotations["runbook_url"], "/docs/alerts.md#"+strings.ToLower(r.Alert)) {
+				t.Errorf("alert %s: runbook_url is %q, want the alert's heading in docs/alerts.md", r.Alert, r.Annotations["runbook_url"])
 			}
 			if !strings.Contains(string(manual), "\n### "+r.Alert+"\n") {
-				t.Errorf("alert %s has no heading in docs/operations.md", r.Alert)
+				t.Errorf("alert %s has no heading in docs/alerts.md", r.Alert)
 			}
 		}
 	}

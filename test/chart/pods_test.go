@@ -10,7 +10,7 @@ import (
 	"github.com/self-scaling/self-scaling/workflows"
 )
 
-// docs/figures.md has these numbers.
+// docs/reference/benchmarks.md has these numbers.
 func TestPodsOfADay(t *testing.T) {
 	for _, tt := range []struct {
 		name, values string

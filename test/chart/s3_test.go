@@ -103,10 +103,10 @@ func TestTheS3ExampleRunsTheServerOfCompose(t *testing.T) {
 }
 
 func TestTheDocumentedSecretServesTheS3ExampleAndTheChart(t *testing.T) {
-	manual := repositoryFile(t, "docs/store.md")
+	manual := repositoryFile(t, "docs/tutorial-argo.md")
 	name := regexp.MustCompile(`create secret generic (\S+)`).FindStringSubmatch(manual)
 	if name == nil {
-		t.Fatal("docs/store.md creates no Secret")
+		t.Fatal("docs/tutorial-argo.md creates no Secret")
 	}
 	literals := map[string]string{}
 	for _, m := range regexp.MustCompile(`--from-literal=(\w+)=['"]?([^'"\s]+)`).FindAllStringSubmatch(manual, -1) {
@@ -136,7 +136,7 @@ func TestTheDocumentedSecretServesTheS3ExampleAndTheChart(t *testing.T) {
 			ref := v.ValueFrom.SecretKeyRef
 			optional := ref.Optional != nil && *ref.Optional
 			if !optional && (ref.Name != name[1] || literals[ref.Key] == "") {
-				t.Errorf("%s reads %s of the Secret %s, which docs/store.md does not create", who, ref.Key, ref.Name)
+				t.Errorf("%s reads %s of the Secret %s, which docs/tutorial-argo.md does not create", who, ref.Key, ref.Name)
 			}
 		}
 		return n

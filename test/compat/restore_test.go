@@ -32,7 +32,7 @@ func TestABackupOfARunningStoreIsRestored(t *testing.T) {
 	}
 	cycle(dir)
 	before, archive := questions(dir), filepath.Join(dir, "store.tar")
-	documented := regexp.MustCompile(`-cf store.tar (.*)`).FindSubmatch(must(os.ReadFile("../../docs/store.md")))
+	documented := regexp.MustCompile(`-cf store.tar (.*)`).FindSubmatch(must(os.ReadFile("../../docs/upgrade-backup-uninstall.md")))
 	for folder := range strings.FieldsSeq(string(documented[1])) {
 		output(t, exec.Command("tar", "-C", filepath.Join(dir, "store"), "-rf", archive, folder))
 		cycle(dir)

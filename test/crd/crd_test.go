@@ -151,13 +151,13 @@ func TestWhatTheServerLetsIn(t *testing.T) {
 	}
 }
 
-// The example in docs/calendars.md can be applied, and says what the text around it does.
+// The example in docs/sales-and-holidays.md can be applied, and says what the text around it does.
 func TestTheExampleOfAnnouncedFloors(t *testing.T) {
-	page, err := os.ReadFile("../../docs/calendars.md")
+	page, err := os.ReadFile("../../docs/sales-and-holidays.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(page), "\n## Announced floors\n")
+	_, section, _ := strings.Cut(string(page), "\n## A floor every week\n")
 	_, example, _ := strings.Cut(section, "\n```yaml\n")
 	example, _, _ = strings.Cut(example, "\n```\n")
 	if refused := validator(t)(document(t, example), nil); refused != "" {

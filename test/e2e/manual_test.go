@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/self-scaling/self-scaling/internal/docsample"
 )
 
 var (
@@ -23,12 +25,14 @@ var (
 
 // manualLines returns the documented lines of a way to install, from the installation to its removal.
 func manualLines(t *testing.T, way string) (lines []string) {
-	pages, err := filepath.Glob("../../docs/*.md")
+	pages, err := docsample.Pages("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages = append(pages, "../../README.md", "../../SECURITY.md", chart+"/README.md")
-	place := map[string]int{"install.md": -3, "operations.md": -2, "page.md": -1, "upgrading.md": 1, "leaving.md": 2}
+	// The examples of --help name workloads that this cluster does not have.
+	pages = slices.DeleteFunc(pages, func(page string) bool { return filepath.Base(page) == "command-line.md" })
+	pages = append(pages, "../../SECURITY.md", chart+"/README.md")
+	place := map[string]int{"install.md": -3, "troubleshooting.md": -2, "web-ui-and-rest.md": -1, "incidents.md": 1, "versions.md": 2, "upgrade-backup-uninstall.md": 3}
 	slices.SortStableFunc(pages, func(a, b string) int { return place[filepath.Base(a)] - place[filepath.Base(b)] })
 	for _, page := range pages {
 		text, err := os.ReadFile(page)

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The recipes of docs/loads.md, beside twins under KEDA alone: a worker on a list of Redis, and
+// The recipes of docs/requests-and-queues.md, beside twins under KEDA alone: a worker on a list of Redis, and
 // llm-d's simulator of vLLM. Pods need a minute to start, and serve 2 items a second.
 // One item has arrived each second for two days. Then 6 do, for which 7 times the usual is announced.
 func TestQueues(t *testing.T) {
@@ -98,7 +98,7 @@ type recipe struct {
 }
 
 func readRecipes(t *testing.T) map[string]recipe {
-	text, err := os.ReadFile("../../docs/loads.md")
+	text, err := os.ReadFile("../../docs/requests-and-queues.md")
 	out := map[string]recipe{}
 	for _, m := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1) {
 		var x recipe

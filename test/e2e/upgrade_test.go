@@ -137,7 +137,7 @@ func upgrade(t *testing.T, r *release, mode string, first bool, old, today []str
 		t.Errorf("no image of today came from the registry: %s", pulled)
 	}
 
-	if !first { // as docs/upgrading.md says
+	if !first { // as docs/reference/versions.md says
 		k.must(t, "pause", "--all")
 		eventually(t, "the pause gives the autoscaler back", 2*time.Minute, usersAgain)
 		r.helm(t, "rollback", r.name, "--wait", "--timeout=5m")

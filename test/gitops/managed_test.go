@@ -70,7 +70,7 @@ func TestHelm4UpgradesASuspendedCronWorkflow(t *testing.T) {
 		const cron = "cronworkflow/self-scaling-train"
 		check(t, do("", "kubectl", "patch", cron, "--namespace="+namespace, "--field-manager=argo", "--type=merge", `--patch={"spec":{"suspend":true}}`))
 		err := release(namespace, "commonLabels.version=next")
-		if minimal { // as docs/argo.md says
+		if minimal { // as docs/argo-workflows-and-s3.md says
 			check(t, is(err != nil && strings.Contains(err.Error(), `conflict with "argo"`), true))
 			check(t, do("", "helm4", "upgrade", "self-scaling", chart, "--namespace="+namespace, "--reuse-values", "--force-conflicts"))
 			continue

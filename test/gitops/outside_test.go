@@ -45,14 +45,14 @@ func (c *checkout) shell(line string) []string {
 	return []string{"PATH=" + c.path, "sh", "-ec", `cd "$0"; exec ` + line, c.dir}
 }
 
-// prepare finds the block of docs/install.md whose last command begins with prefix. It runs the commands
+// prepare finds the block of docs/reference/special-setups.md whose last command begins with prefix. It runs the commands
 // before that one, and returns the last.
 func (c *checkout) prepare(t *testing.T, prefix string) string {
 	t.Helper()
-	manual := string(must(os.ReadFile("../../docs/install.md")))
+	manual := string(must(os.ReadFile("../../docs/reference/special-setups.md")))
 	block := regexp.MustCompile("```console\n((?:\\$ .*\n)*)\\$ (" + regexp.QuoteMeta(prefix) + ".*)\n```").FindStringSubmatch(manual)
 	if block == nil {
-		t.Fatalf("no block of docs/install.md ends with %s", prefix)
+		t.Fatalf("no block of docs/reference/special-setups.md ends with %s", prefix)
 	}
 	for line := range strings.Lines(block[1]) {
 		check(t, do("", "env", c.shell(strings.TrimPrefix(line, "$ "))...))

@@ -29,7 +29,7 @@ func newFlux() *ssa.ResourceManager {
 	return ssa.NewResourceManager(must(runtimeclient.New(config, runtimeclient.Options{})), nil, ssa.Owner{Field: "kustomize-controller", Group: "kustomize.toolkit.fluxcd.io"})
 }
 
-// Flux undoes what kubectl has changed, unless it has another name, as in docs/leaving.md.
+// Flux undoes what kubectl has changed, unless it has another name, as in docs/incidents.md.
 func TestAPauseByKubectlOutlastsFlux(t *testing.T) {
 	options := ssa.DefaultApplyOptions()
 	options.Cleanup.FieldManagers = []ssa.FieldManager{{Name: "kubectl", OperationType: metav1.ManagedFieldsOperationUpdate}}

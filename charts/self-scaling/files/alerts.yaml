@@ -1,4 +1,4 @@
-{{- $runbook := printf "%s/blob/v%s/docs/operations.md" .Chart.Home .Chart.AppVersion -}}
+{{- $runbook := printf "%s/blob/v%s/docs/alerts.md" .Chart.Home .Chart.AppVersion -}}
 groups:
   - name: self-scaling
     rules:

@@ -6,7 +6,7 @@
 //
 // The queries are plain: each gives one metric for each pod or container, and minute. Everything
 // else is computed here, by the rules of the sampler ([schemas.CPUReading]), and so does not depend
-// on the dialect of a server. docs/prometheus.md lists the series, and [Source.Queries] returns the
+// on the dialect of a server. docs/reference/inputs.md lists the series, and [Source.Queries] returns the
 // queries about pods.
 //
 // CPU is the rate between the two newest scrapes (irate), as in the metrics API. How far a query

@@ -35,7 +35,7 @@ type block struct{ language, code string }
 
 func pages(t *testing.T) []page {
 	t.Helper()
-	names := []string{"README.md", "CONTRIBUTING.md", "SECURITY.md", "charts/self-scaling/README.md"}
+	names := []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "charts/self-scaling/README.md"}
 	err := filepath.WalkDir(root+"docs", func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && filepath.Ext(path) == ".md" {
 			names = append(names, strings.TrimPrefix(filepath.ToSlash(path), root))
@@ -237,7 +237,7 @@ func TestTheLinksInTheDocumentation(t *testing.T) {
 func TestTheWordsInTheDocumentation(t *testing.T) {
 	otherNames := regexp.MustCompile(`short\s+of\s+pods|minutes?\s+with\s+too\s+few`)
 	for _, p := range pages(t) {
-		if filepath.Dir(p.name) != "docs" {
+		if !strings.HasPrefix(p.name, "docs/") {
 			continue
 		}
 		if name := otherNames.FindString(p.text); name != "" {

@@ -92,7 +92,7 @@ func TestServerAnswersTheDocumentedQueriesAtEachScrapeInterval(t *testing.T) {
 		}
 		fmt.Fprintln(w, "# EOF")
 	})
-	manual, err := os.ReadFile("../../../../docs/loads.md")
+	manual, err := os.ReadFile("../../../../docs/requests-and-queues.md")
 	queries := map[schemas.ComponentID]string{}
 	for _, m := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(manual, -1) {
 		var recipe struct{ Name, Load string }

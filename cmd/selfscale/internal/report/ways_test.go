@@ -8,7 +8,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 )
 
-// This prints the table of selfscale replay for the workloads of the demonstration, which docs/figures.md has.
+// This prints the table of selfscale replay for the workloads of the demonstration, which docs/results.md has.
 func BenchmarkOtherWays(b *testing.B) {
 	for b.Loop() {
 		in, err := recorded()
