@@ -4,6 +4,7 @@ kind: Application
 metadata:
   name: self-scaling
   namespace: argocd
+  finalizers: [resources-finalizer.argocd.argoproj.io] # deleting the Application also uninstalls self-scaling
   annotations:
     # The API server adds defaults to the StatefulSet, which a client-side diff would report as drift.
     argocd.argoproj.io/compare-options: ServerSideDiff=true
