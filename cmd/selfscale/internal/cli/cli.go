@@ -107,6 +107,9 @@ func Main(do Commands, version string, args []string, stdout, stderr io.Writer) 
 	switch {
 	case err == nil:
 		return workflows.ExitOK
+	case errors.As(err, new(Interrupted)):
+		fmt.Fprintf(stderr, "selfscale: %s\n", err)
+		return exitInterrupted
 	case ctx.Err() != nil && errors.Is(err, context.Canceled):
 		fmt.Fprintln(stderr, "selfscale: interrupted; nothing was written")
 		return exitInterrupted
@@ -118,6 +121,11 @@ func Main(do Commands, version string, args []string, stdout, stderr io.Writer) 
 	}
 	return workflows.ExitCode(err)
 }
+
+// Interrupted is the error of a command that was interrupted after it may have changed something. It says what stays.
+type Interrupted string
+
+func (i Interrupted) Error() string { return "interrupted; " + string(i) }
 
 // usageError is an error in the command line.
 type usageError struct {

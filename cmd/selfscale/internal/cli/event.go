@@ -1,24 +1,15 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/selection"
-	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
-	"sigs.k8s.io/yaml"
 
 	"github.com/self-scaling/self-scaling/schemas"
-	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
 // EventOptions are the flags of selfscale event and selfscale hold.
@@ -33,6 +24,11 @@ type EventOptions struct {
 	Spec schemas.EventSpec
 	// DryRun creates nothing. With Strict, an obstacle is an error.
 	DryRun, Strict bool
+	// Manifest says that Spec is from a file. It is then sent as it is, so that it means what it means to kubectl.
+	Manifest bool
+	// Wait, if not 0, makes the command follow the new event until its floors are on the autoscalers. It gives up
+	// when no further workload has got its floor for so long.
+	Wait time.Duration
 }
 
 func newEvent(do *Commands, console Console) *cobra.Command {
@@ -51,9 +47,10 @@ check tells beforehand how many pods and cores that takes, and which workloads w
 		planning(do, console, EventOptions{DryRun: true, Strict: true}, &cobra.Command{
 			Use:   "check [name]",
 			Short: "Show what an event would need, without creating it",
-			Long: `check shows the pods, cores, memory and cost that an event would add. It names each workload that
-would not get its pods, and prints the commands that remove the obstacles. It then fails, so that
-a pipeline can check the manifest of an event before it is merged.`,
+			Long: `check shows the pods, cores, memory and cost that an event would add. It groups the obstacles by
+cause, with a remedy for each, and says what it did not check. -o wide lists every workload with
+its commands. check fails if it finds an obstacle, so that a pipeline can check the manifest of an
+event before it is merged.`,
 			Example: `  selfscale event check -n shop -l tier=web --start 2030-11-29T20:00 --time-zone Europe/Madrid --for 3h --times 2.5
   selfscale event check --filename sale.yaml`,
 		}),
@@ -133,6 +130,7 @@ func (s *selecting) register(cmd *cobra.Command, o *EventOptions) {
 	flags.StringVarP(&s.selector, "selector", "l", "", "label `selector` for the autoscalers or their workloads, such as tier=web")
 	flags.BoolVar(&s.all, "all", false, "select every workload")
 	flags.StringSliceVar(&o.Spec.Namespaces, "only-in", nil, "with --all-namespaces: the only `namespaces` to select in")
+	flags.BoolVar(&o.Spec.IncludeShadow, "include-shadow", false, "also raise the floors of workloads in mode Shadow, for this event only")
 }
 
 var operators = map[selection.Operator]metav1.LabelSelectorOperator{
@@ -164,7 +162,7 @@ func (s *selecting) complete(cmd *cobra.Command, spec *schemas.EventSpec) error 
 }
 
 // specFlags are the flags that a manifest replaces.
-var specFlags = []string{"selector", "all", "only-in", "start", "time-zone", "for", "times", "times-current", "replicas", "keep", "ramp-up", "ramp-down", "node-startup"}
+var specFlags = []string{"selector", "all", "only-in", "include-shadow", "start", "time-zone", "for", "times", "times-current", "replicas", "keep", "ramp-up", "ramp-down", "node-startup"}
 
 // planning completes a command that describes an event.
 func planning(do *Commands, console Console, o EventOptions, cmd *cobra.Command) *cobra.Command {
@@ -176,6 +174,7 @@ func planning(do *Commands, console Console, o EventOptions, cmd *cobra.Command)
 		if len(args) > 1 || len(args) == 0 && file == "" && !o.Strict {
 			return oneEvent(cmd, args)
 		}
+		o.Name = cmp.Or(args...)
 		if flags.Changed("ramp-up") {
 			o.Spec.RampUp = (*schemas.Duration)(&rampUp)
 		}
@@ -194,7 +193,7 @@ func planning(do *Commands, console Console, o EventOptions, cmd *cobra.Command)
 		if err := cmp.Or(err, o.checkPlace(cmd)); err != nil {
 			return err
 		}
-		o.Name = cmp.Or(append(args, o.Name, "check")...)
+		o.Name = cmp.Or(o.Name, "check")
 		return do.CreateEvent(cmd.Context(), o, console)
 	}
 	s.register(cmd, &o)
@@ -223,55 +222,24 @@ func (o *EventOptions) readManifest(cmd *cobra.Command, file string) error {
 			return usagef(cmd, "--filename describes the whole event, so --%s cannot be given as well", name)
 		}
 	}
-	data, err := onlyObject(file)
+	manifest, err := readEventManifest(file, o.Name)
 	if err != nil {
-		return schemas.Errorf(schemas.CodeInvalidConfig, "--filename: %w", err)
+		return schemas.Errorf(schemas.CodeInvalidConfig, "%s: %w", file, err)
 	}
-	var manifest struct {
-		metav1.TypeMeta
-		Metadata metav1.ObjectMeta `json:"metadata"`
-		Spec     schemas.EventSpec `json:"spec"`
-		Status   any               `json:"status"`
-	}
-	err = yaml.UnmarshalStrict(data, &manifest)
-	if err == nil && manifest.Kind != v1alpha1.EventKind {
-		err = schemas.Errorf(schemas.CodeInvalidConfig, "its kind is %.40q", manifest.Kind)
-	}
-	if err != nil {
-		return schemas.Errorf(schemas.CodeInvalidConfig, "%s is not the manifest of a ScalingEvent: %w", file, err)
-	}
-	o.Name, o.Spec = manifest.Metadata.Name, manifest.Spec
+	o.Name = manifest.Metadata.Name
+	o.Spec = manifest.Spec
+	o.Manifest = true
 	if !o.AllNamespaces {
 		o.Namespace = cmp.Or(o.Namespace, manifest.Metadata.Namespace)
 	}
-	return o.Spec.Validate()
+	return nil
 }
 
-// onlyObject returns the one object of a YAML file. A second one would otherwise pass unchecked.
-func onlyObject(file string) ([]byte, error) {
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	var objects []json.RawMessage
-	for decoder := utilyaml.NewYAMLToJSONDecoder(bytes.NewReader(data)); err == nil; {
-		var object json.RawMessage
-		err = decoder.Decode(&object)
-		if err == nil && len(object) > 0 && string(object) != "null" {
-			objects = append(objects, object)
-		}
-	}
-	if !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	if len(objects) != 1 {
-		return nil, fmt.Errorf("%s has %d objects; give a file with one ScalingEvent", file, len(objects))
-	}
-	return objects[0], nil
-}
+// holdWait is how long selfscale hold waits for the next floor.
+const holdWait = time.Minute
 
 func newHold(do *Commands, console Console) *cobra.Command {
-	var o EventOptions
+	o := EventOptions{Wait: holdWait}
 	var s selecting
 	cmd := &cobra.Command{
 		Use:   "hold",
@@ -280,9 +248,11 @@ func newHold(do *Commands, console Console) *cobra.Command {
 while an outage hides the load. With --times, it gives them a multiple of those pods, as for a
 failover. It acts within seconds, and needs neither forecasts nor the store nor Argo.
 
-It creates a ScalingEvent that starts now. If you repeat it, --times still multiplies the pods from
-before the first time. End it early with selfscale event delete.`,
-		Example: `  selfscale hold -n shop --all
+It creates a ScalingEvent that starts now, waits until the floors are on the autoscalers, and says
+how many workloads are held. It fails if none is. Workloads in mode Shadow are held only with
+--include-shadow. If you repeat it, --times still multiplies the pods from before the first time.
+End it early with selfscale event delete.`,
+		Example: `  selfscale hold -n shop --all --include-shadow
   selfscale hold -A -l tier=web --times 1.5 --for 2h`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

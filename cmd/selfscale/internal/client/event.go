@@ -3,14 +3,14 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/self-scaling/self-scaling/api/client"
 	"github.com/self-scaling/self-scaling/api/wire"
-	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -46,28 +46,66 @@ func (c *Connection) withoutEvents(ctx context.Context, err error) error {
 // CreateEvent is selfscale event create, selfscale event check and selfscale hold.
 func CreateEvent(ctx context.Context, o cli.EventOptions, c cli.Console) error {
 	return withEvents(ctx, o, func(api *Connection, namespace string) error {
-		submit := api.CreateScalingEvent
-		if o.DryRun {
-			submit = api.CheckScalingEvent
-		}
-		e, err := submit(ctx, namespace, wire.NewScalingEvent{Name: cmp.Or(o.Name, time.Now().UTC().Format("hold-20060102-150405")), Spec: o.Spec})
+		e, err := submitEvent(ctx, api, namespace, o)
 		if err != nil {
 			return err
 		}
-		done, err := cli.WriteAnswer(c.Out, o.Output, e)
-		if !done {
-			err = printEvent(c.Out, e, o.Output == cli.WideOutput, false)
-			if o.DryRun {
-				fmt.Fprintln(c.Out, "\nThis was a check. Nothing was created.")
-			} else {
-				fmt.Fprintf(c.Out, "\nCreated the event. To follow it, or to end it:\n  kubectl selfscale event show %[1]s -n %[2]s\n  kubectl selfscale event delete %[1]s -n %[2]s\n", e.Name, e.Namespace)
-			}
+		if o.Wait > 0 && !o.DryRun {
+			return followHold(ctx, api, e, o, c)
 		}
+		report := newEventReport(e, o, c)
+		report.closing = createdNote(e)
+		if o.DryRun {
+			report.closing = []string{"This was a check. Nothing was created."}
+		}
+		report.closing = append(report.closing, report.status.Verdict)
+		err = report.print()
 		if t := e.Status.Total; err == nil && o.Strict && (t.Blocked > 0 || t.Workloads == 0) {
 			return schemas.Errorf(schemas.CodeInvalidData, "the event has not passed its check")
 		}
 		return err
 	})
+}
+
+// submitEvent checks or creates an event.
+func submitEvent(ctx context.Context, api *Connection, namespace string, o cli.EventOptions) (*schemas.ScalingEvent, error) {
+	asked := wire.NewScalingEvent{Name: cmp.Or(o.Name, time.Now().UTC().Format("hold-20060102-150405")), Spec: o.Spec}
+	if namespace != "" && len(asked.Spec.Namespaces) == 0 && !o.Manifest {
+		asked.Spec.Namespaces = []string{namespace} // in that of the installation, it would select in all
+	}
+	submit := api.CreateScalingEvent
+	outcome := fmt.Sprintf("the event %s may have been created, which selfscale event list shows", asked.Name)
+	if o.DryRun {
+		submit = api.CheckScalingEvent
+		outcome = "nothing was created"
+	}
+	e, err := submit(ctx, namespace, asked)
+	switch {
+	case err == nil:
+		return e, nil
+	case ctx.Err() != nil:
+		return nil, cli.Interrupted(outcome)
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return nil, schemas.Errorf(schemas.CodeUnavailable, "the connection was closed before the check had finished, as by a proxy's time limit, "+
+			"a restart, or a server of release 0.3.0 after 30 seconds; %s; try again, or select fewer namespaces", outcome)
+	case refusesField(err, "body.spec.includeShadow"):
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "this server is of release 0.3.0, whose events cannot include workloads in Shadow; upgrade it, or leave --include-shadow out")
+	}
+	return nil, err
+}
+
+// refusesField reports whether an error is the server's refusal of one field of the request.
+func refusesField(err error, location string) bool {
+	p := client.ProblemOf(err)
+	return p != nil && len(p.Errors) == 1 && p.Errors[0].Location == location
+}
+
+func createdNote(e *schemas.ScalingEvent) []string {
+	return []string{"Created the event. To follow it, or to end it:", "  " + eventCommand("show", e), "  " + eventCommand("delete", e)}
+}
+
+func eventCommand(verb string, e *schemas.ScalingEvent) string {
+	return fmt.Sprintf("kubectl selfscale event %s %s -n %s", verb, e.Name, e.Namespace)
 }
 
 // ShowEvent is selfscale event show.
@@ -84,7 +122,10 @@ func ShowEvent(ctx context.Context, o cli.EventOptions, c cli.Console) error {
 			_, err = fmt.Fprintf(c.Out, "Event %s/%s is not carried out: %s\n", e.Namespace, e.Name, cmp.Or(e.Status.Message, "the controller has not seen it yet"))
 			return err
 		}
-		return printEvent(c.Out, e, o.Output == cli.WideOutput, true)
+		report := newEventReport(e, o, c)
+		report.begun = e.Status.Phase != schemas.EventScheduled
+		report.closing = report.state()
+		return report.print()
 	})
 }
 
@@ -122,119 +163,35 @@ func ListEvents(ctx context.Context, o cli.EventOptions, c cli.Console) error {
 		table := cli.NewTable(cli.Left("NAMESPACE"), cli.Left("NAME"), cli.Left("PHASE"), cli.Left("START"), cli.Right("WORKLOADS"), cli.Right("BLOCKED"), cli.Right("READY"), cli.Left("AMOUNT"))
 		for _, e := range list.Items {
 			s := &e.Status
-			table.Row(e.Namespace, e.Name, string(s.Phase), localTime(&e, s.Start), fmt.Sprint(s.Total.Workloads), fmt.Sprint(s.Total.Blocked), s.Pods, e.Spec.Amount())
+			table.Row(e.Namespace, e.Name, string(s.Phase), localTime(&e, s.Start), fmt.Sprint(s.Total.Workloads), fmt.Sprint(s.Total.Blocked), s.Pods, cmp.Or(s.Amount, e.Spec.Amount()))
 		}
-		return table.Print(c.Out)
+		err = table.Print(c.Out)
+		for i := range list.Items {
+			e := &list.Items[i]
+			for _, warning := range warningsOf(&e.Status) {
+				fmt.Fprintf(c.Log, "Warning: %s/%s: %s\n", e.Namespace, e.Name, printable(warning))
+			}
+		}
+		return err
 	})
+}
+
+// warningsOf returns what a list says of an event besides its row.
+func warningsOf(s *schemas.EventStatus) []string {
+	if s.Phase == schemas.EventInvalid {
+		return []string{"It is not carried out: " + s.Message}
+	}
+	return s.Warnings
 }
 
 // localTime formats a time in the zone of an event.
 func localTime(e *schemas.ScalingEvent, at time.Time) string {
 	zone, err := time.LoadLocation(e.Spec.TimeZone)
-	if err != nil || at.IsZero() {
+	if err != nil { // an edit that is ignored
+		zone = time.UTC
+	}
+	if at.IsZero() {
 		return ""
 	}
 	return at.In(zone).Format("2006-01-02 15:04 MST")
-}
-
-// mostRows is the number of workloads without an obstacle that a table shows unless it is wide.
-const mostRows = 20
-
-// printEvent prints the check of an event. With progress, it also has what has become of it.
-func printEvent(out io.Writer, e *schemas.ScalingEvent, wide, progress bool) error {
-	s := &e.Status
-	fmt.Fprintf(out, "Event %s/%s: %s, from %s to %s.\n", e.Namespace, e.Name, e.Spec.Amount(), localTime(e, s.Start), localTime(e, s.End))
-	if s.RampStart.Before(s.Start) {
-		fmt.Fprintf(out, "The floors rise from %s on.\n", localTime(e, s.RampStart))
-	}
-	if progress && s.Phase != schemas.EventScheduled {
-		fmt.Fprintf(out, "%s: %s\n", s.Phase, s.Message)
-	}
-	if len(s.Workloads) == 0 {
-		_, err := fmt.Fprintln(out, "The selector matches no workload. It is compared with the labels of autoscalers and workloads, not with those of pods.")
-		return err
-	}
-	fmt.Fprintln(out)
-	err := workloadTable(s, wide, progress).Print(out)
-	printObstacles(out, s)
-	return err
-}
-
-func workloadTable(s *schemas.EventStatus, wide, progress bool) *cli.Table {
-	begun := progress && s.Phase != schemas.EventScheduled
-	first := "NOW"
-	if begun {
-		first = "BEFORE"
-	}
-	type column struct {
-		heading string
-		shown   bool
-		cell    func(*schemas.EventPods) string
-	}
-	columns := slices.DeleteFunc([]column{
-		{first, true, func(p *schemas.EventPods) string { return fmt.Sprint(p.Before) }},
-		{"ASKED", true, func(p *schemas.EventPods) string { return fmt.Sprint(p.Asked) }},
-		{"PEAK", true, func(p *schemas.EventPods) string { return fmt.Sprint(p.Planned) }},
-		{"READY", begun, func(p *schemas.EventPods) string { return fmt.Sprint(p.Ready) }},
-		{"+CORES", true, func(p *schemas.EventPods) string { return fmt.Sprintf("%.2f", p.AddedCores) }},
-		{"+GiB", true, func(p *schemas.EventPods) string { return fmt.Sprintf("%.2f", p.AddedMemoryGiB) }},
-		{strings.TrimSpace("COST " + s.Total.Currency), s.Total.Cost > 0, func(p *schemas.EventPods) string { return fmt.Sprintf("%.2f", p.Cost) }},
-		{"LOAD/FORECAST", s.Total.ObservedTimes > 0, func(p *schemas.EventPods) string {
-			if p.ObservedTimes == 0 {
-				return "unknown"
-			}
-			return fmt.Sprintf("%.1f", p.ObservedTimes)
-		}},
-	}, func(c column) bool { return !c.shown })
-	headings := []cli.Column{cli.Left("WORKLOAD")}
-	for _, c := range columns {
-		headings = append(headings, cli.Right(c.heading))
-	}
-	table := cli.NewTable(append(headings, cli.Left("OBSTACLES"))...)
-	row := func(name string, p *schemas.EventPods, obstacles []schemas.EventObstacle) {
-		cells, reasons := []string{name}, []string(nil)
-		for _, c := range columns {
-			cells = append(cells, c.cell(p))
-		}
-		for _, o := range obstacles {
-			reasons = append(reasons, o.Reason)
-		}
-		table.Row(append(cells, strings.Join(reasons, ", "))...)
-	}
-	free := 0
-	for i := range s.Workloads {
-		w := &s.Workloads[i]
-		if len(w.Obstacles) == 0 {
-			free++
-		}
-		if wide || free <= mostRows || len(w.Obstacles) > 0 {
-			row(w.ID().String(), &w.EventPods, w.Obstacles)
-		}
-	}
-	if !wide && free > mostRows {
-		table.Row(fmt.Sprintf("%d more, see -o wide", free-mostRows))
-	}
-	table.Rule()
-	row(replicas.Count(s.Total.Workloads, "workload"), &s.Total.EventPods, nil)
-	return table
-}
-
-func printObstacles(out io.Writer, s *schemas.EventStatus) {
-	if s.Total.Blocked == 0 {
-		fmt.Fprintln(out, "\nEvery workload can get its pods.")
-		return
-	}
-	fmt.Fprintf(out, "\n%d of %s will not get all the pods that the event asks for:\n", s.Total.Blocked, replicas.Count(s.Total.Workloads, "workload"))
-	var commands []string
-	for i := range s.Workloads {
-		for _, o := range s.Workloads[i].Obstacles {
-			fmt.Fprintf(out, "  %s: %s\n", s.Workloads[i].ID(), o.Message)
-			if o.Command != "" && !slices.Contains(commands, o.Command) {
-				commands = append(commands, o.Command)
-			}
-		}
-	}
-	if commands != nil {
-		fmt.Fprintf(out, "\nThese commands remove the obstacles. If the objects come from Git, change them there.\n  %s\n", strings.Join(commands, "\n  "))
-	}
 }
