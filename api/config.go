@@ -102,6 +102,8 @@ type Config struct {
 	Pipelines   []workflows.Pipeline
 	// ScalingEvents is nil where there are none, as in a demonstration.
 	ScalingEvents ScalingEvents
+	// Live, if not nil, makes /livez fail with its error. It is for a control loop in the same process.
+	Live func() error
 	// Records, if not nil, is asked for runs that the submitter has forgotten.
 	Records Records
 	// Sweep, if not nil, deletes what the retention no longer keeps and returns how

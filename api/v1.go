@@ -110,6 +110,10 @@ func (s *Server) addV1(api huma.API) {
 	// Without huma: they are asked for often, or answer with something else than JSON.
 	s.handle(route{method: http.MethodGet, pattern: "/openapi.json"}, s.sendDescription("application/openapi+json", func(d *descriptions) []byte { return d.v31 }))
 	s.handle(route{method: http.MethodGet, pattern: "/livez"}, func(w http.ResponseWriter, _ *http.Request, _ httprouter.Params) {
+		if live := s.config.Live; live != nil && live() != nil {
+			probe(w, http.StatusServiceUnavailable, "the control loop is stuck")
+			return
+		}
 		probe(w, http.StatusOK, "ok")
 	})
 	s.handle(route{method: http.MethodGet, pattern: "/readyz"}, s.getReady)

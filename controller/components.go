@@ -111,13 +111,13 @@ func earlier(t time.Time, moves schemas.Moves, now time.Time) time.Time {
 	return t
 }
 
-// undecided reports whether the newest decision no longer fits a component that may have a floor: it
-// was switched on, or its settings have changed. If this controller does not know the component yet, the
+// undecided reports whether the newest decision no longer fits a component that gets floors, in mode Auto or
+// Shadow: it was switched on, or its settings have changed. If this controller does not know the component yet, the
 // newest decision has the mode before. If there is no decision either, the component is new and has no
 // usage to decide from.
 func undecided(c, before *Component, known bool, decision *schemas.Decision) bool {
 	if !c.scaled() {
-		return false
+		return c.Mode == schemas.Shadow && before.Mode == schemas.Shadow && decision != nil && c.Settings != before.Settings
 	}
 	if known {
 		return !before.scaled() || c.Settings != before.Settings || c.Defaults != before.Defaults

@@ -33,6 +33,8 @@
 //	admission    every minute   proves the webhook by a dry run
 //	promotion    every minute   judges the results of mode Shadow, and switches to Auto where
 //	                            the defaults ask for that, see package promotion
+//	events       every minute,  plans the ScalingEvents, writes their floors and reports what it
+//	             and in a ramp  observes. It needs the store only for forecasts.
 //	sweep        by schedule    deletes old data from the store, see [Retention]
 //
 // # Restarts
@@ -91,6 +93,9 @@ type Config struct {
 	// Loads has the readings of the loads that policies name. It is nil without Prometheus.
 	Loads Loads
 
+	// Events carries out the ScalingEvents. It is optional.
+	Events Events
+
 	// Admission returns an error while the webhook that keeps floors does not work. It is optional.
 	Admission func(context.Context) error
 
@@ -103,6 +108,14 @@ type Config struct {
 
 	Clock  clock.Clock  // the default is the real one
 	Logger *slog.Logger // the default discards everything
+}
+
+// Events is the task that carries out ScalingEvents.
+type Events interface {
+	// Turn does the work once, and returns when the next turn is due.
+	Turn(ctx context.Context, now time.Time) (next time.Time, err error)
+	// Watch calls kick whenever there is news for a turn, until ctx ends.
+	Watch(ctx context.Context, kick func())
 }
 
 // Notice is an event for operators.
@@ -190,6 +203,9 @@ func New(c Config) (*Controller, error) {
 	if _, ok := c.Cluster.(PendingWriter); ok {
 		x.tasks = append(x.tasks, &task{name: "pending", every: time.Minute, timeout: 2 * time.Minute, turn: x.writePending})
 	}
+	if c.Events != nil {
+		x.tasks = append(x.tasks, &task{name: "events", every: time.Minute, rest: time.Second, timeout: 2 * time.Minute, turn: c.Events.Turn})
+	}
 	if c.Admission != nil {
 		x.tasks = append(x.tasks, x.task("admission", func(ctx context.Context, _ time.Time) error { return c.Admission(ctx) }))
 	}
@@ -226,6 +242,9 @@ func (c *Controller) Run(ctx context.Context) {
 		all.Go(func() { c.loop(ctx, t) })
 	}
 	all.Go(func() { c.follow(ctx) })
+	if c.config.Events != nil {
+		all.Go(func() { c.config.Events.Watch(ctx, func() { c.kick("events") }) })
+	}
 	all.Wait()
 }
 

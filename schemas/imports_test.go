@@ -76,12 +76,13 @@ var ours = map[string][]string{
 	"autoscaler/live":              {"schemas", "autoscaler/internal/flatness", "autoscaler/internal/incident", "internal/minute", "autoscaler/replicas", "forecast/nowcast"},
 	"autoscaler/tuning":            {"schemas", "internal/startup", "internal/learned", "internal/minute", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
-	"internal/sizing":    {"schemas"}, // arithmetic only
-	"internal/startup":   {"schemas"},
-	"internal/event":     {"schemas", "internal/sizing", "internal/event"}, // no Kubernetes and no store
-	"internal/floor":     {"schemas", "internal/sizing"},                   // no Kubernetes, so that the simulator runs it too
-	"internal/defaults":  {"schemas"},
-	"internal/docsample": {}, // for tests of the manual
+	"internal/sizing":     {"schemas"}, // arithmetic only
+	"internal/startup":    {"schemas"},
+	"internal/event":      {"schemas", "internal/sizing", "internal/event"}, // no Kubernetes and no store
+	"internal/floor":      {"schemas", "internal/sizing"},                   // no Kubernetes, so that the simulator runs it too
+	"internal/defaults":   {"schemas"},
+	"internal/policyspec": {"schemas", "schemas/v1alpha1"},
+	"internal/docsample":  {}, // for tests of the manual
 
 	// The network for real-time floors links no Gorgonia, because the controller runs it.
 	"internal/minute":  {"schemas", "internal/minute", "forecast/nowcast", "forecast/pretrained/madeup", "forecast/traces"},
@@ -105,6 +106,11 @@ var ours = map[string][]string{
 	"controller/accuracy":            {"jobs/review", "schemas", "schemas/columnar", "store/..."},
 	"controller/cluster":             {"schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/...", "internal/defaults"},
 	"controller/internal/namespaces": {},
+	// The one answer to which workloads exist, its readers, and their wiring.
+	"controller/internal/workloads": {"schemas", "schemas/v1alpha1", "internal/floor", "autoscaler/plugins", "controller/cluster/..."},
+	"controller/internal/events":    {"schemas", "schemas/v1alpha1", "internal/...", "store/...", "autoscaler/replicas", "controller/cluster/...", "api", "api/wire"},
+	"controller/internal/services":  {"schemas", "schemas/v1alpha1", "internal/policyspec", "controller/cluster", "api", "api/wire"},
+	"controller/operator":           {"store/artifact", "controller/...", "api", "api/wire"},
 	// The import paths of the first release, which forward.
 	"controller/framework": {"autoscaler/framework/..."},
 	"controller/plugins":   {"schemas", "autoscaler/framework/...", "autoscaler/plugins/..."},
@@ -140,11 +146,11 @@ var heavy = map[string][]string{
 	"github.com/apache/arrow/":             {"schemas/columnar/..."},
 	"github.com/minio/":                    {"store/artifact/s3bucket", "test/..."},
 	"github.com/argoproj/":                 {"workflows/argo", "test/..."},
-	"k8s.io/client-go/":                    {"controller/cluster/...", "api/access/kubernetes", "workflows/argo", "workflows/batch", "test/..."},
 	"k8s.io/component-helpers/":            {"controller/cluster"},
+	"k8s.io/client-go/":                    {"controller/cluster/...", "controller/internal/...", "api/access/kubernetes", "workflows/argo", "workflows/batch", "test/..."},
 	"k8s.io/metrics/":                      {"controller/cluster/...", "test/..."},
-	"k8s.io/api/":                          {"controller/cluster/...", "autoscaler/plugins/manifest", "controller/installation", "api/access/kubernetes", "cmd/...", "workflows/batch", "test/..."},
-	"k8s.io/apimachinery/":                 {"schemas/v1alpha1", "internal/defaults", "controller/cluster/...", "api/access/kubernetes", "autoscaler/plugins/manifest", "cmd/...", "workflows/argo", "workflows/batch", "workflows/change", "test/..."},
+	"k8s.io/api/":                          {"controller/cluster/...", "controller/internal/...", "autoscaler/plugins/manifest", "controller/installation", "api/access/kubernetes", "cmd/...", "workflows/batch", "test/..."},
+	"k8s.io/apimachinery/":                 {"schemas/v1alpha1", "internal/defaults", "controller/cluster/...", "controller/internal/...", "api/access/kubernetes", "autoscaler/plugins/manifest", "cmd/...", "workflows/argo", "workflows/batch", "workflows/change", "test/..."},
 	"github.com/julienschmidt/httprouter/": {"api"},
 	"google.golang.org/grpc/":              {"api/externalscaler"},
 	"github.com/danielgtaylor/huma/":       {"api"},

@@ -22,13 +22,12 @@ import (
 	"github.com/self-scaling/self-scaling/api/view"
 	"github.com/self-scaling/self-scaling/api/web"
 	"github.com/self-scaling/self-scaling/api/wire"
-	"github.com/self-scaling/self-scaling/cmd/internal/clusterservices"
 	"github.com/self-scaling/self-scaling/cmd/internal/engine"
 	"github.com/self-scaling/self-scaling/cmd/internal/login"
-	"github.com/self-scaling/self-scaling/cmd/internal/scalingevents"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/controller/installation"
+	"github.com/self-scaling/self-scaling/controller/operator"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/artifact/metered"
 	"github.com/self-scaling/self-scaling/workflows"
@@ -86,15 +85,12 @@ func assemble(ctx context.Context, o *options, at net.Addr, registry *prometheus
 	if err != nil {
 		return nil, closeAll, err
 	}
-	services := clusterservices.New(client, o.Namespace, clusterservices.Options{Scope: scope, Log: log})
 	c := api.Config{
-		View: shown, Services: services, TrainValues: services, Submitter: runs.Submitter(e.Submitter), Pipelines: e.Pipelines,
+		View: shown, Submitter: runs.Submitter(e.Submitter), Pipelines: e.Pipelines,
 		Records: records{record.NewReader(store)}, Sweep: sweep(o.store, drivers, config), Rollback: rollBack(o.store, drivers), Workflow: link(o, config), Page: web.Handler(""),
 		Name: "self-scaling", Version: programVersion(), Limits: api.Limits{Reads: o.reads, Writes: o.writes}, Prices: o.page.Prices, Metrics: registry, Log: log,
 	}
-	c.ScalingEvents = scalingevents.NewService(scalingevents.Options{
-		Client: client, Scope: scope, Prices: o.page.Prices, Log: log, Store: func(context.Context) (*artifact.Store, error) { return store, nil },
-	})
+	operator.ConfigureAPI(&c, operator.Options{Client: client, Scope: scope, Prices: o.page.Prices, Log: log}, store)
 	switch o.auth {
 	case authKubernetes:
 		// Callers do not wait for what the program reads of the cluster.

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -30,17 +29,16 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
 	"github.com/self-scaling/self-scaling/cmd/internal/engine"
 	"github.com/self-scaling/self-scaling/cmd/internal/pageflags"
-	"github.com/self-scaling/self-scaling/cmd/internal/scalingevents"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/admission"
-	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
 	"github.com/self-scaling/self-scaling/controller/cluster/lead"
 	"github.com/self-scaling/self-scaling/controller/cluster/uninstall"
 	"github.com/self-scaling/self-scaling/controller/cluster/usage"
 	"github.com/self-scaling/self-scaling/controller/installation"
+	"github.com/self-scaling/self-scaling/controller/operator"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 )
@@ -109,20 +107,15 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 // program is all that runs.
 type program struct {
 	settings
-	client  *cluster.Client
-	watched *clusterstate.Cluster
-	elector *lead.Elector
-	loop    controller.Config
-	leading atomic.Pointer[controller.Controller] // nil where another replica leads
-	sampler *usage.Sampler
-	source  bool // the collector asks the sampler, and not Prometheus
-	engine  *engine.Engine
-	events  *clusterstate.Events
-	planned *scalingevents.Runner
-	metrics *prometheus.Registry
-	changes *changes
-	log     *slog.Logger
-	lease   string // its name
+	client   *cluster.Client
+	operator *operator.Operator
+	elector  *lead.Elector
+	source   bool // the collector asks the sampler, and not Prometheus
+	engine   *engine.Engine
+	metrics  *prometheus.Registry
+	changes  *changes
+	log      *slog.Logger
+	lease    string // its name
 
 	mu    sync.Mutex
 	store *artifact.Store
@@ -153,14 +146,11 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 	if p.engine, err = engine.New(engine.Options{Client: p.client, Namespace: s.scope.Namespace, Installation: install, StoreURL: s.store, Store: p.openStore, Version: programVersion(), Log: log}); err != nil {
 		return nil, err
 	}
-	p.watched = clusterstate.New(p.client, clusterstate.Options{Scope: scope, Log: log})
-	if p.events, err = clusterstate.NewEvents(p.watched, s.scope.Namespace, identity); err != nil {
-		return nil, err
-	}
-	p.planned = scalingevents.NewRunner(scalingevents.Options{Client: p.client, Scope: scope, Store: p.openStore, Prices: s.page.Prices, Log: log})
 	p.source = install.Prometheus == ""
-	p.sampler = usage.New(p.client, usage.Options{Scope: scope, RecentOnly: !p.source, Log: log})
-	counts := controller.NewMetrics(0)
+	p.operator = operator.New(operator.Options{
+		Client: p.client, Scope: scope, Prices: s.page.Prices, Log: log, Pod: identity, Prometheus: !p.source,
+		Webhook: s.webhook, WebhookPort: s.webhookPort, Elect: p.elect, Relieved: p.elector.Relieved,
+	})
 	plans, err := plans(install)
 	if err != nil {
 		return nil, err
@@ -170,20 +160,19 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 		return nil, err
 	}
 	p.changes = &changes{Submitter: p.engine.Submitter, cluster: p.client, namespace: s.scope.Namespace, store: p.openStore, keep: keep}
-	p.loop = controller.Config{
-		Cluster: p.watched, Changed: p.watched.Changed(), Runs: runs.Submitter(p.engine.Submitter), Pipelines: p.engine.Pipelines, Store: p.openStore,
-		Usage: p.sampler, Loads: s.loads.open(install.Prometheus, log), Measured: p.sampler.Measured(),
-		Plans: plans, Suspended: p.engine.Suspended, Admission: admission.Check(p.client, s.webhook, scope.Namespaces...),
+	loop := controller.Config{
+		Runs: runs.Submitter(p.engine.Submitter), Pipelines: p.engine.Pipelines, Store: p.openStore,
+		Loads: s.loads.open(install.Prometheus, log), Plans: plans, Suspended: p.engine.Suspended,
 		Backfill: time.Duration(install.Backfill),
 		Training: controller.Training{
 			Disabled: install.Training.OnDemand != nil && !*install.Training.OnDemand, Interval: time.Duration(install.Training.Interval),
 		},
-		Notify: p.events.Notify, Metrics: counts, Version: programVersion(), Logger: log,
+		Version: programVersion(), Logger: log,
 	}
 	if enabled {
-		p.loop.Retention = &controller.Retention{SweepOptions: keep, Schedule: sweeps}
+		loop.Retention = &controller.Retention{SweepOptions: keep, Schedule: sweeps}
 	}
-	if _, err := controller.New(p.loop); err != nil {
+	if err := p.operator.Configure(loop, p.metrics); err != nil {
 		return nil, err
 	}
 	leading := prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "selfscaling_controller_leader", Help: "1 where this replica leads."}, func() float64 {
@@ -192,7 +181,7 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 		}
 		return 0
 	})
-	p.metrics.MustRegister(counts, p.planned, leading, command.BuildInfo("controller", programVersion()), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	p.metrics.MustRegister(leading, command.BuildInfo("controller", programVersion()), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return p, nil
 }
 
@@ -250,7 +239,6 @@ func (p *program) openStore(ctx context.Context) (*artifact.Store, error) {
 }
 
 func (p *program) close() {
-	p.events.Stop()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.store != nil {
@@ -273,43 +261,18 @@ func (p *program) run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return listen.Serve(ctx, p.health(), listen.On{Listener: health, Log: p.log}) })
 	group.Go(func() error { return listen.Serve(ctx, p.measured(), listen.On{Listener: metrics, Log: p.log}) })
-	group.Go(func() error { p.sampler.Run(ctx); return nil })
-	group.Go(func() error { admission.RunOn(ctx, p.client, p.webhook, p.webhookPort, p.log); return nil })
-	group.Go(func() error {
-		err := p.elector.Run(ctx, p.lead)
-		if err == nil {
-			p.watched.Leave(ctx, p.elector.Relieved)
-		}
-		return err
-	})
+	group.Go(func() error { return p.operator.Run(ctx) })
 	return group.Wait()
 }
 
-// lead works for one term of leadership. Each has a controller with an empty memory: what
-// another has done since the last term is in none.
-func (p *program) lead(ctx context.Context) {
-	c, err := controller.New(p.loop)
-	if err != nil {
-		p.log.Error("the loop did not start", "error", err) // it could when the program began
-		return
-	}
-	p.leading.Store(c)
-	defer p.leading.Store(nil)
-	defer p.loop.Metrics.Clear()
-	var all sync.WaitGroup
-	all.Go(func() { p.watched.Run(ctx) })
-	all.Go(func() { c.Run(ctx) })
-	all.Go(func() { p.planned.Run(ctx) })
-	all.Go(func() { p.engine.Run(ctx) })
-	all.Wait()
-}
-
-// live returns an error where the loop is stuck. A replica that does not lead has none.
-func (p *program) live() error {
-	if c := p.leading.Load(); c != nil {
-		return c.Live()
-	}
-	return nil
+// elect calls lead for each term of this replica, and runs the engine beside it.
+func (p *program) elect(ctx context.Context, lead func(context.Context)) error {
+	return p.elector.Run(ctx, func(ctx context.Context) {
+		var all sync.WaitGroup
+		all.Go(func() { p.engine.Run(ctx) })
+		lead(ctx)
+		all.Wait()
+	})
 }
 
 var leases = schema.GroupVersionResource{Group: "coordination.k8s.io", Version: "v1", Resource: "leases"}
@@ -318,7 +281,7 @@ var leases = schema.GroupVersionResource{Group: "coordination.k8s.io", Version: 
 // of the store. It is of use while the store does not answer.
 func (p *program) health() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { answer(w, p.live()) })
+	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { answer(w, p.operator.Live()) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), 3*time.Second)
 		defer cancel()
@@ -350,7 +313,7 @@ func (p *program) measured() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(p.metrics, promhttp.HandlerOpts{}))
 	if p.source {
-		mux.Handle("GET "+usage.Path, usage.Guard(usage.Handler(p.sampler), p.secret.key))
+		mux.Handle("GET "+usage.Path, usage.Guard(usage.Handler(p.operator.Sampler), p.secret.key))
 	}
 	return mux
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/self-scaling/self-scaling/cmd/internal/clusterflags"
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
-	"github.com/self-scaling/self-scaling/cmd/internal/scalingevents"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 	"github.com/self-scaling/self-scaling/controller/cluster/uninstall"
@@ -95,7 +94,7 @@ func Restore(ctx context.Context, program, version string, args []string, stdout
 	if err := uninstall.Forget(ctx, client, scope.Namespaces...); err != nil { // which must not stop an uninstall
 		log.Warn("some policies still show the released floors", "error", err)
 	}
-	if err := scalingevents.Forget(ctx, client, scope); err != nil {
+	if err := uninstall.ForgetEvents(ctx, client, scope.Namespaces...); err != nil {
 		log.Warn("some ScalingEvents still show the released floors", "error", err)
 	}
 	_, err = fmt.Fprintf(stdout, "%s: %d floors were given back\n", program, n)

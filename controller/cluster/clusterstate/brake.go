@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -16,30 +15,11 @@ import (
 )
 
 const (
-	// pauseInterval is the time between two looks for a pause of the installation.
-	pauseInterval = 3 * time.Second
 	// leaving is the time that a controller takes to give back what needs one. Its pod has 30 seconds.
 	leaving = 20 * time.Second
 	// signingOff is the number of policies whose status it writes at a time.
 	signingOff = 16
 )
-
-// followPause tells of each pause of the installation and of its end, until ctx ends.
-func (cl *Cluster) followPause(ctx context.Context) {
-	failed := false
-	wait.UntilWithContext(ctx, func(ctx context.Context) {
-		limited, cancel := context.WithTimeout(ctx, time.Minute)
-		defer cancel()
-		paused, err := cl.client.AllPaused(limited)
-		if err != nil && !failed && ctx.Err() == nil {
-			cl.opts.Log.Warn("a pause of all services would not be seen", "error", err)
-		}
-		if failed = err != nil; !failed && cl.paused.Swap(paused) != paused {
-			cl.opts.Log.Info("the pause of all services has changed", "paused", paused)
-			cl.change()
-		}
-	}, pauseInterval)
-}
 
 // Leave gives back the targets and windows, which are safe only while a controller writes live floors. A
 // controller calls it after its work has ended, so ctx may have ended, too. If relieved is not nil, it

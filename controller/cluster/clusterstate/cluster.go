@@ -6,12 +6,12 @@ package clusterstate
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,7 +21,7 @@ import (
 	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
-	"github.com/self-scaling/self-scaling/controller/cluster/watch"
+	"github.com/self-scaling/self-scaling/controller/internal/workloads"
 	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
@@ -44,26 +44,20 @@ type Options struct {
 type Cluster struct {
 	client *cluster.Client
 	opts   Options
-	cache  *watch.Cache
+	source *workloads.Source
 	quick  *cluster.Client // with the limit bind.QPS
 	keeper *bind.Keeper
-	paused atomic.Bool // the whole installation
 	// changed has room for one signal. More are not needed, because the receiver
 	// checks everything.
 	changed chan struct{}
 
-	mu       sync.Mutex
-	listing  listing
-	all      []*v1alpha1.ScalingPolicy // also those without an effect
-	names    map[cluster.ServiceKey][]v1alpha1.GivenName
-	policies cluster.Policies
-	found    map[schemas.ComponentID]*cluster.Component
-	// recorded are the components that the autoscalers named when found was made.
+	mu    sync.Mutex
+	set   *workloads.Set // of the last discovery, or nil
+	names map[cluster.ServiceKey][]v1alpha1.GivenName
+	// recorded are the components that the autoscalers of the set name.
 	recorded   map[string]bool
 	ensured    error // why a service has no policy
 	promotions promotions
-	// unreadable are the policies that are already in the log, by namespace and name.
-	unreadable map[string]bool
 }
 
 var _ controller.Cluster = (*Cluster)(nil)
@@ -80,11 +74,11 @@ func New(client *cluster.Client, opts Options) *Cluster {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
 	cl := &Cluster{client: client, opts: opts, changed: make(chan struct{}, 1)}
-	cl.cache = watch.New(client, watch.Options{Namespaces: opts.Scope.Namespaces, Changed: cl.change, Clock: opts.Clock, Log: opts.Log})
 	cl.quick = client
 	if quick, err := client.WithLimit(bind.QPS); err == nil { // the same configuration has worked before
 		cl.quick = quick
 	}
+	cl.source = workloads.NewSource(workloads.Options{Client: client, Quick: cl.quick, Scope: opts.Scope, Changed: cl.change, Clock: opts.Clock, Log: opts.Log})
 	cl.keeper = bind.NewKeeper(cl.quick, opts.Scope.Namespaces...)
 	return cl
 }
@@ -102,90 +96,65 @@ func (cl *Cluster) Changed() <-chan struct{} { return cl.changed }
 
 // Run updates the copy until ctx ends. It may then be called again. Without Run, every call
 // lists all objects.
-func (cl *Cluster) Run(ctx context.Context) {
-	var all sync.WaitGroup
-	all.Go(func() { cl.followPause(ctx) })
-	cl.cache.Run(ctx)
-	all.Wait()
-}
+func (cl *Cluster) Run(ctx context.Context) { cl.source.Run(ctx) }
 
-// look returns the policies and autoscalers, and whether they come from the copy.
-func (cl *Cluster) look(ctx context.Context) (w wishes, scalers *cluster.Autoscalers, copied bool, err error) {
-	w, known := cl.copiedWishes()
-	scalers, ok := cl.cache.Autoscalers()
-	if known && ok {
-		return w, scalers, true, nil
-	}
-	if w = cl.listedWishes(ctx); w.err != nil {
-		return w, nil, false, w.err
-	}
-	scalers, err = cl.client.SharedAutoscalers(ctx, cl.opts.Scope.Namespaces...)
-	return w, scalers, false, err
-}
+// Source returns the workloads and their cache, for the other parts of the controller.
+func (cl *Cluster) Source() *workloads.Source { return cl.source }
+
+// listingAge is the time for which a list of workloads is used again. It is below that between two regular looks.
+const listingAge = 55 * time.Second
 
 // Discover implements [controller.Cluster]. If a policy cannot be created, the next Publish
 // returns the error, because the components are still valid.
 func (cl *Cluster) Discover(ctx context.Context) ([]controller.Component, error) {
-	// The policies are read before the components. A policy that is created in between
-	// then belongs to a known component.
-	w, scalers, copied, err := cl.look(ctx)
+	set, err := cl.source.Read(ctx, listingAge)
 	if err != nil {
 		return nil, err
 	}
-	scalers.UseNames(w.all)
-	found, err := cl.components(ctx, scalers, copied)
-	if err != nil {
-		return nil, err
-	}
-	blocked := func(c *cluster.Component) error { return w.blocked(c.ID) }
-	lacks := func(c *cluster.Component) bool { return w.policies[serviceOf(c.ID)] == nil && blocked(c) == nil }
-	if copied && slices.ContainsFunc(found, lacks) {
-		// The policies may exist, although the copy does not have them yet.
-		if w = cl.listedWishes(ctx); w.err != nil {
-			return nil, w.err
+	if len(set.WithoutPolicy()) > 0 && cl.source.CachedPolicies() != nil { // the cache may not have them yet
+		listed, err := cl.source.ListPolicies(ctx)
+		if err != nil {
+			return nil, err
 		}
+		set = set.Under(listed)
 	}
-	cl.warn(w.unreadable)
-	policies := w.policies
-	without := slices.DeleteFunc(slices.Clone(found), func(c *cluster.Component) bool { return !lacks(c) })
-	_, ensured := cl.client.EnsurePolicies(ctx, policies, without)
+	_, ensured := cl.client.EnsurePolicies(ctx, set.Effective, set.WithoutPolicy())
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	cl.findTrials(found, policies)
+	found := set.Workloads()
+	cl.findTrials(found, set.Effective)
 	cl.mu.Lock()
+	defer cl.mu.Unlock()
 	cl.recorded = map[string]bool{}
-	for _, a := range scalers.All() {
+	for _, a := range set.Autoscalers.All() {
 		cl.recorded[a.Object.GetAnnotations()[cluster.AnnotationComponent]] = true
 	}
-	cl.all, cl.names = w.all, cluster.GivenNames(w.all, found)
-	cl.policies, cl.ensured, cl.found = policies, ensured, make(map[schemas.ComponentID]*cluster.Component, len(found))
-	for _, c := range found {
-		cl.found[c.ID] = c
-	}
-	cl.mu.Unlock()
+	cl.set, cl.ensured, cl.names = set, ensured, cluster.GivenNames(set.All, set.Components)
 	out := make([]controller.Component, 0, len(found))
-	for _, c := range found {
-		out = append(out, component(c, policies, blocked(c)))
+	for _, w := range found {
+		out = append(out, component(w, set.Effective))
 	}
 	return out, nil
 }
 
-// warn logs each policy that cannot be read once.
-func (cl *Cluster) warn(unreadable map[string]error) {
+// discovered returns the workloads of the last discovery, or nil.
+func (cl *Cluster) discovered() *workloads.Set {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	told := map[string]bool{}
-	for name, err := range unreadable {
-		if told[name] = true; !cl.unreadable[name] {
-			cl.opts.Log.Warn("policy cannot be read", "policy", name, "error", err)
-		}
-	}
-	cl.unreadable = told
+	return cl.set
 }
 
-// component converts a component for the control loop. Unreadable is the error of its policy.
-func component(c *cluster.Component, policies cluster.Policies, unreadable error) controller.Component {
+// policyOf returns the policy of a group at the last discovery, or nil.
+func (cl *Cluster) policyOf(group cluster.ServiceKey) *v1alpha1.ScalingPolicy {
+	if set := cl.discovered(); set != nil {
+		return set.Effective[group]
+	}
+	return nil
+}
+
+// component converts a workload for the control loop.
+func component(c *workloads.Workload, policies cluster.Policies) controller.Component {
 	out := controller.Component{ID: c.ID, Replicas: c.Replicas, Conflict: c.Owner.Conflict}
 	if c.Target.Name != "" {
 		out.Target = c.Target.Kind + "/" + c.Target.Name
@@ -207,49 +176,45 @@ func component(c *cluster.Component, policies cluster.Policies, unreadable error
 		out.Live, out.Contest, out.Event = a.LiveFloor(), a.Contest(), a.Event()
 		out.Least, out.Most = a.Bounds().Min, a.Bounds().Max
 	}
-	own := policies[serviceOf(c.ID)]
-	out.Withheld = policies.Withheld(c)
-	switch policy, err := policies.Policy(c); {
-	case policies.Paused(c.ID):
+	out.Withheld = policies.Withheld(c.Component)
+	switch own := policies[workloads.GroupOf(c.ID)]; {
+	case c.Paused:
 		out.Mode, out.Paused = schemas.Off, true
-	case unreadable != nil:
-		out.Problem = unreadable.Error()
-	case err != nil:
-		out.Problem = err.Error()
+	case c.Problem != nil:
+		out.Problem = c.Problem.Error()
 	case own != nil && own.UID == "":
 		// Somebody created it at this moment. The next turn reads it.
 		out.Problem = "its ScalingPolicy has only just been created"
 	default:
-		out.Mode, out.Unscaled, out.Settings = policy.Mode, c.Unscaled(&policy), settings(&policy)
-		out.Defaults = policy.Defaults
-		if c.Defaults.Matching(c.Labels()).HasCeiling() { // larger pods need more of it
-			out.Settings += fmt.Sprint(" ", c.Requests[schemas.CPU])
-		}
+		out.Mode, out.Unscaled, out.Settings = c.Policy.Mode, c.Unscaled(&c.Policy), settings(c)
+		out.Defaults = c.Policy.Defaults
 	}
 	return out
 }
 
-// settings spells what people set in a policy or in the bounds of their autoscaler. What is measured or
-// chosen by a replay is left out.
-func settings(p *schemas.Policy) string {
-	return fmt.Sprint(p.MinReplicas, p.MaxReplicas, p.CPUUtilization, p.Protection, p.Budget, p.Tuning, p.MaxTarget, p.MaxStep, p.Hold, p.CreateHPA, p.ScaleUp, p.Announced, p.Ignored)
-}
-
-func serviceOf(id schemas.ComponentID) cluster.ServiceKey {
-	return cluster.ServiceKey{Namespace: id.Namespace, Service: id.Service}
-}
-
-// policyOf returns the namespace and name of the policy that self-scaling creates for a
-// component.
-func policyOf(id schemas.ComponentID) string {
-	return id.Namespace + "/" + cluster.PolicyName(id.Service)
+// settings spells the effective settings of a workload, without what is measured on its pods.
+func settings(w *workloads.Workload) string {
+	p, cores := w.Policy, 0.0
+	p.CPULimit = 0
+	if w.Sources["leadTime"] == "" {
+		p.LeadTime = 0
+	}
+	if w.Entries.HasCeiling() { // larger pods need more of it
+		cores = w.Requests[schemas.CPU]
+	}
+	text, _ := json.Marshal([]any{p, w.Profile, cores}) // a valid policy has only finite numbers
+	return string(text)
 }
 
 // ReconcileFloors implements [controller.Cluster].
 func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func(schemas.ComponentID) bool) (controller.Reconciled, error) {
-	scalers, ok := cl.cache.Autoscalers()
-	copied, known := cl.copiedWishes()
-	if ok && known && !cl.keeper.Due(scalers, now, cl.unwanted(keep, func() wishes { return copied })) {
+	scalers, ok, err := cl.source.Autoscalers(ctx)
+	if err != nil {
+		return controller.Reconciled{}, err
+	}
+	cached := cl.source.CachedPolicies()
+	suspected := cl.unwanted(keep, func() *workloads.Policies { return cached })
+	if ok && cached != nil && !cl.keeper.Due(scalers, now, suspected) {
 		return controller.Reconciled{Next: bind.NextChange(scalers, now)}, nil
 	}
 	// If the local clock is ahead, valid floors would all expire at once.
@@ -258,15 +223,12 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 		return controller.Reconciled{}, err
 	}
 	now = now.Add(-ahead)
-	if !ok {
-		if scalers, err = cl.client.SharedAutoscalers(ctx, cl.opts.Scope.Namespaces...); err != nil {
-			return controller.Reconciled{}, err
-		}
-	}
-	suspected := cl.unwanted(keep, func() wishes { return copied })
-	confirmed := cl.unwanted(keep, sync.OnceValue(func() wishes { return cl.listedWishes(ctx) }))
+	confirmed := cl.unwanted(keep, sync.OnceValue(func() *workloads.Policies {
+		listed, _ := cl.source.ListPolicies(ctx) // without them, floors stay until they expire
+		return listed
+	}))
 	done, err := cl.keeper.Reconcile(ctx, scalers, now, func(id schemas.ComponentID, ours bool) string {
-		if known && suspected(id, ours) == "" { // only a release needs the newest policies
+		if cached != nil && suspected(id, ours) == "" { // only a release needs the newest policies
 			return ""
 		}
 		return confirmed(id, ours)
@@ -290,74 +252,32 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 
 // SetLiveFloors implements [controller.Cluster].
 func (cl *Cluster) SetLiveFloors(ctx context.Context, now time.Time, floors map[schemas.ComponentID]schemas.LiveFloor) (int, error) {
-	_, scalers, _, err := cl.look(ctx)
+	scalers, _, err := cl.source.Autoscalers(ctx)
 	if err != nil {
 		return 0, err
 	}
 	return bind.SetLiveFloors(ctx, cl.quick, scalers, now, floors)
 }
 
-// wishes has the policies, or the error of reading them.
-type wishes struct {
-	policies   cluster.Policies
-	unreadable map[string]error
-	err        error
-	all        []*v1alpha1.ScalingPolicy // also those without an effect
-	paused     bool                      // the whole installation
-}
-
-func (cl *Cluster) wishesOf(all []*v1alpha1.ScalingPolicy, unreadable map[string]error, err error) wishes {
-	w := wishes{cluster.NewPolicies(all), unreadable, err, all, cl.paused.Load()}
-	if w.paused {
-		w.policies.Pause()
-	}
-	return w
-}
-
-func (cl *Cluster) copiedWishes() (wishes, bool) {
-	all, unreadable, ok := cl.cache.ListPolicies()
-	return cl.wishesOf(all, unreadable, nil), ok
-}
-
-func (cl *Cluster) listedWishes(ctx context.Context) wishes {
-	if paused, err := cl.quick.AllPaused(ctx); err == nil && cl.paused.Swap(paused) != paused { // followPause logs an error
-		cl.change()
-	}
-	return cl.wishesOf(cl.quick.ListPolicies(ctx, cl.opts.Scope.Namespaces...))
-}
-
-// blocked returns the error of a component's policy, if that cannot be read.
-func (w *wishes) blocked(id schemas.ComponentID) error {
-	for _, err := range w.unreadable {
-		var p *cluster.UnreadablePolicy
-		if errors.As(err, &p) && p.Key == serviceOf(id) && w.policies[p.Key] == nil {
-			return err
-		}
-	}
-	return w.unreadable[policyOf(id)]
-}
-
 // unwanted returns a function with the reason why a component may no longer have a floor. If
-// a policy cannot be read or is not valid, a floor stays until it expires.
-func (cl *Cluster) unwanted(keep func(schemas.ComponentID) bool, read func() wishes) bind.GiveBack {
+// the policies are nil, or that of the component is not valid, a floor stays until it expires.
+func (cl *Cluster) unwanted(keep func(schemas.ComponentID) bool, read func() *workloads.Policies) bind.GiveBack {
 	cl.mu.Lock()
-	found, recorded := cl.found, cl.recorded
+	set, recorded := cl.set, cl.recorded
 	cl.mu.Unlock()
 	return func(id schemas.ComponentID, ours bool) string {
-		c := found[id]
+		c := set.Find(id)
 		// A workload without labels is found by its autoscaler, which may have been restored since the last look.
-		restored := c == nil && recorded != nil && !recorded[id.String()]
-		if c == nil && !keep(id) && !restored {
+		unknown := c == nil && (recorded != nil && !recorded[id.String()] || set.Unread(id.Namespace) != nil)
+		if c == nil && !keep(id) && !unknown {
 			return floor.Facts{Gone: "the workload is gone"}.Reason()
 		}
-		if c == nil { // not discovered yet
-			c, ours = cluster.Undiscovered(id, cl.opts.Scope), false // whether it may keep its autoscaler is unknown
+		facts := floor.Facts{Paused: cl.source.AllPaused()}
+		if policies := read(); policies != nil {
+			facts = policies.Resolve(cmp.Or(c, cluster.Undiscovered(id, cl.opts.Scope))).Facts(ours)
 		}
-		w := read()
-		facts := floor.Facts{Paused: w.paused || w.policies.Paused(id), Distrusted: !keep(id) && !restored}
-		if policy, err := w.policies.Policy(c); cmp.Or(err, w.err, w.blocked(id)) == nil {
-			facts.Mode, facts.UnwantedHPA = policy.Mode, ours && !policy.CreateHPA
-		}
+		facts.Hindrance = "" // the last discovery may be a minute old, and the keeper sees conflicts itself
+		facts.Distrusted = !keep(id) && !unknown
 		return facts.Reason()
 	}
 }
@@ -374,8 +294,12 @@ type update struct {
 // component.
 func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int, error) {
 	cl.mu.Lock()
-	all, names, policies, ensured := cl.all, cl.names, cl.policies, cl.ensured
+	set, names, ensured := cl.set, cl.names, cl.ensured
 	cl.mu.Unlock()
+	if set == nil {
+		return 0, nil
+	}
+	all, policies := set.All, set.Effective
 	of := map[cluster.ServiceKey][]controller.State{}
 	for _, s := range states {
 		key := cluster.ServiceKey{Namespace: s.ID.Namespace, Service: s.ID.Service}
@@ -384,7 +308,7 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 	var updates []update
 	now := cl.opts.Clock.Now()
 	for key, p := range policies {
-		if p.UID == "" {
+		if p.UID == "" || set.Unread(p.Namespace) != nil {
 			continue
 		}
 		status := Status(p, of[key], now)
@@ -404,8 +328,11 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 		return cmp.Or(-compareBool(a.important, b.important), forecastOf(a.policy).Compare(forecastOf(b.policy)),
 			cmp.Compare(a.policy.Namespace, b.policy.Namespace), cmp.Compare(a.policy.Name, b.policy.Name))
 	})
-	written, errs := 0, []error{ensured}
+	written, errs, failures := 0, []error{ensured}, map[string]int{}
 	for _, u := range updates {
+		if failures[u.policy.Namespace] >= maxErrors {
+			continue
+		}
 		if written == cl.opts.Writes {
 			if u.important { // it need not wait for the next minute
 				cl.change()
@@ -423,8 +350,9 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 		}
 		if err != nil {
 			errs = append(errs, err)
+			failures[u.policy.Namespace]++
 		}
-		if ctx.Err() != nil || len(errs) > maxErrors {
+		if ctx.Err() != nil || schemas.CodeOf(err) == schemas.CodeUnavailable && len(errs) > maxErrors {
 			break
 		}
 	}
@@ -434,7 +362,7 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 	return written, nil
 }
 
-// maxErrors is the number of failed writes after which Publish stops.
+// maxErrors is the number of failed writes after which Publish gives up on a namespace, or on a server that is down.
 const maxErrors = 5
 
 func compareBool(a, b bool) int {

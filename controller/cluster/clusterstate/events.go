@@ -69,9 +69,7 @@ func (e *Events) Stop() { e.broadcaster.Shutdown() }
 // reference returns the reference to a service's policy.
 func (cl *Cluster) reference(key cluster.ServiceKey) corev1.ObjectReference {
 	out := corev1.ObjectReference{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.Kind, Namespace: key.Namespace, Name: cluster.PolicyName(key.Service)}
-	cl.mu.Lock()
-	defer cl.mu.Unlock()
-	if p := cl.policies[key]; p != nil {
+	if p := cl.policyOf(key); p != nil {
 		out.Name, out.UID, out.ResourceVersion = p.Name, p.UID, p.ResourceVersion
 	}
 	return out

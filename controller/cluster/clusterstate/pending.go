@@ -6,6 +6,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/internal/workloads"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -13,27 +14,29 @@ var _ controller.PendingWriter = (*Cluster)(nil)
 
 // WritePending implements [controller.PendingWriter].
 func (cl *Cluster) WritePending(ctx context.Context, now time.Time, decisions []*schemas.Decision) (controller.Written, error) {
-	w, scalers, _, err := cl.look(ctx)
+	policies, err := cl.source.Policies(ctx)
 	if err != nil {
 		return controller.Written{}, err
 	}
-	cl.mu.Lock()
-	found := cl.found
-	cl.mu.Unlock()
+	scalers, _, err := cl.source.Autoscalers(ctx)
+	if err != nil {
+		return controller.Written{}, err
+	}
+	set := cl.discovered()
 	var components []*cluster.Component
 	for _, d := range decisions {
-		known := found[d.Component]
+		known := set.Find(d.Component)
 		if known == nil || known.Unknown {
 			continue
 		}
 		c := *known
 		c.Owner = scalers.Owner(c.Ref(), c.Requests)
 		// Unlike keeping a floor, writing one needs a policy that is known to ask for it.
-		if _, err := w.policies.Policy(&c); err == nil && w.blocked(c.ID) == nil && c.Owner.Conflict == "" {
+		if policies.Resolve(&c).Problem == nil && c.Owner.Conflict == "" {
 			components = append(components, &c)
 		}
 	}
-	unwanted := cl.unwanted(func(schemas.ComponentID) bool { return true }, func() wishes { return w })
+	unwanted := cl.unwanted(func(schemas.ComponentID) bool { return true }, func() *workloads.Policies { return policies })
 	written, err := cl.keeper.Write(ctx, now, components, decisions, unwanted)
 	return controller.Written(written), err
 }

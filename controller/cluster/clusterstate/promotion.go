@@ -7,6 +7,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/internal/promotion"
+	"github.com/self-scaling/self-scaling/controller/internal/workloads"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -20,20 +21,20 @@ type promotions struct {
 }
 
 // findTrials notes the components in mode Shadow, and the outdated promotions.
-func (cl *Cluster) findTrials(found []*cluster.Component, policies cluster.Policies) {
+func (cl *Cluster) findTrials(found []*workloads.Workload, policies cluster.Policies) {
 	var trials []promotion.Trial
 	var outdated []schemas.ComponentID
 	for _, c := range found {
-		policy := policies[serviceOf(c.ID)]
-		r, err := policies.Resolve(c)
-		if err != nil || policy == nil || policy.UID == "" || c.LabelsUnknown {
+		policy := policies[workloads.GroupOf(c.ID)]
+		r := &c.Resolved
+		if c.Problem != nil || policy == nil || policy.UID == "" || c.LabelsUnknown {
 			continue
 		}
 		replacing := c.Defaults.NeedsLabels() && c.Owner.User == nil // the next autoscaler may have the labels again
 		if r.Promoting == nil && !replacing && cluster.Promotion(policy, c.ID.Component) != "" {
 			outdated = append(outdated, c.ID)
 		}
-		if r.Policy.Mode != schemas.Shadow || policies.Withheld(c) != "" {
+		if r.Policy.Mode != schemas.Shadow || policies.Withheld(c.Component) != "" {
 			continue
 		}
 		auto := r.Policy
@@ -92,9 +93,7 @@ func (cl *Cluster) WithdrawPromotions(ctx context.Context) (first error) {
 }
 
 func (cl *Cluster) setPromotion(ctx context.Context, id schemas.ComponentID, evidence string) error {
-	cl.mu.Lock()
-	policy := cl.policies[serviceOf(id)]
-	cl.mu.Unlock()
+	policy := cl.policyOf(workloads.GroupOf(id))
 	if policy == nil {
 		return schemas.Errorf(schemas.CodeNotFound, "component %s no longer has a %s", id, v1alpha1.Kind)
 	}

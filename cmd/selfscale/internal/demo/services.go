@@ -8,7 +8,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/wire"
-	"github.com/self-scaling/self-scaling/cmd/internal/clusterservices"
+	"github.com/self-scaling/self-scaling/internal/policyspec"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -51,7 +51,7 @@ func (s Services) Policies(context.Context) ([]api.ServicePolicy, error) {
 	defer s.mu.Unlock()
 	var out []api.ServicePolicy
 	for _, name := range slices.Sorted(maps.Keys(s.policies)) {
-		out = append(out, clusterservices.PolicyOf(s.policies[name]))
+		out = append(out, shown(s.policies[name]))
 	}
 	return out, nil
 }
@@ -64,7 +64,12 @@ func (s Services) Policy(_ context.Context, namespace, service string) (api.Serv
 	if p == nil || namespace != "" {
 		return api.ServicePolicy{}, schemas.Errorf(schemas.CodeNotFound, "there is no service %s/%s", namespace, service)
 	}
-	return clusterservices.PolicyOf(p), nil
+	return shown(p), nil
+}
+
+func shown(p *v1alpha1.ScalingPolicy) api.ServicePolicy {
+	policy := wire.ServicePolicy{Service: p.Spec.Service, Settings: p.Spec.Settings, Components: policyspec.ByName(p.Spec.Components)}
+	return api.ServicePolicy{ServicePolicy: policy, Version: p.ResourceVersion}
 }
 
 // Replace implements [api.Services].
@@ -122,7 +127,7 @@ func kept(old *v1alpha1.ScalingPolicy, wanted *api.ServicePolicy) (*v1alpha1.Sca
 	}
 	p := &v1alpha1.ScalingPolicy{}
 	p.Name, p.ResourceVersion = old.Name, strconv.Itoa(version+1)
-	p.Spec = clusterservices.SpecOf(wanted, old.Spec)
+	p.Spec = v1alpha1.ScalingPolicySpec{Service: wanted.Service, Settings: wanted.Settings, Components: policyspec.List(wanted.Components, old.Spec.Components)}
 	return p, nil
 }
 

@@ -5,11 +5,11 @@ import (
 	"context"
 	"log/slog"
 	"os"
-	"sync"
 	"time"
 
 	"k8s.io/utils/clock"
 
+	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/access"
 	accesskubernetes "github.com/self-scaling/self-scaling/api/access/kubernetes"
 	"github.com/self-scaling/self-scaling/autoscaler"
@@ -17,18 +17,15 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/framework/runtime"
 	"github.com/self-scaling/self-scaling/autoscaler/plugins"
 	"github.com/self-scaling/self-scaling/autoscaler/plugins/calendarview"
-	"github.com/self-scaling/self-scaling/cmd/internal/clusterservices"
 	pagelogin "github.com/self-scaling/self-scaling/cmd/internal/login"
-	"github.com/self-scaling/self-scaling/cmd/internal/scalingevents"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/controller/cluster/admission"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterinference"
-	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
 	"github.com/self-scaling/self-scaling/controller/cluster/slim"
 	"github.com/self-scaling/self-scaling/controller/cluster/slim/monitoring"
-	"github.com/self-scaling/self-scaling/controller/cluster/usage"
+	"github.com/self-scaling/self-scaling/controller/operator"
 	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/forecast/train"
 	"github.com/self-scaling/self-scaling/internal/defaults"
@@ -37,6 +34,7 @@ import (
 	"github.com/self-scaling/self-scaling/jobs/inference"
 	"github.com/self-scaling/self-scaling/jobs/trainer"
 	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/store/artifact"
 )
 
 // reviewQPS limits the reviews of tokens and permissions a second.
@@ -68,22 +66,22 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 	}
 	namespace = cmp.Or(o.Namespace, namespace)
 	client.Installation, client.PolicySuffix, client.ReadOnly = namespace, o.PolicySuffix, o.ReadOnly
-	watched := clusterstate.New(client, clusterstate.Options{Scope: scope, Log: log})
-	events, err := clusterstate.NewEvents(watched, namespace, os.Getenv("POD_NAME"))
-	if err != nil {
-		return nil, err
+	options := operator.Options{
+		Client: client, Scope: scope, Prices: o.Page.Prices, Log: log, Pod: os.Getenv("POD_NAME"), Prometheus: o.Prometheus.Server != "",
+		Webhook: o.Webhook, WebhookPort: o.WebhookPort,
 	}
-	known := clusterservices.New(client, namespace, clusterservices.Options{Scope: scope, Log: log})
+	control := operator.New(options)
 	w := &world{
-		cluster: watched, changed: watched.Changed(), services: known, trainValues: known,
 		clock:     clock.RealClock{},
 		trainer:   trainer.Config{Options: learning()},
 		inference: deciding(client, scope, namespace, calendars),
 		calendars: calendars,
 		backfill:  o.Backfill,
-		notify:    events.Notify,
-		admission: admission.Check(client, o.Webhook, scope.Namespaces...),
-		events:    &scalingevents.Options{Client: client, Scope: scope, Prices: o.Page.Prices, Log: log},
+		notify:    control.Notify,
+		control: func(c controller.Config, metrics registerer) (loop, error) {
+			return control, control.Configure(c, metrics)
+		},
+		connect: func(c *api.Config, store *artifact.Store) { operator.ConfigureAPI(c, options, store) },
 	}
 	if o.Auth == cli.AuthKubernetes {
 		// The reviews of callers must not use up the requests that write floors.
@@ -96,20 +94,7 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 			return nil, err
 		}
 	}
-	sampler := usage.New(client, usage.Options{Scope: scope, RecentOnly: o.Prometheus.Server != "", Log: log})
-	w.usage, w.measured = sampler, sampler.Measured()
-	var source schemas.UsageSource = sampler
-	w.run = func(ctx context.Context) error {
-		defer events.Stop()
-		var all sync.WaitGroup
-		all.Go(func() { watched.Run(ctx) })
-		all.Go(func() { sampler.Run(ctx) })
-		all.Go(func() { admission.RunOn(ctx, client, o.Webhook, o.WebhookPort, log) })
-		<-ctx.Done()
-		watched.Leave(ctx, nil)
-		all.Wait()
-		return nil
-	}
+	var source schemas.UsageSource = control.Sampler
 	if o.Prometheus.Server != "" {
 		login, err := prometheus.ReadLogin(o.Prometheus.Login)
 		if err != nil {

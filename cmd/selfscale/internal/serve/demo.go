@@ -1,15 +1,18 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"time"
 
+	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/autoscaler"
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/autoscaler/plugins"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
+	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/forecast/train"
 	"github.com/self-scaling/self-scaling/jobs"
 	"github.com/self-scaling/self-scaling/jobs/collector"
@@ -35,6 +38,14 @@ func demoWorld(o cli.ServeOptions) (*world, error) {
 	return simulatedWorld(cluster)
 }
 
+// alone is a controller that has nothing else to run.
+type alone struct{ *controller.Controller }
+
+func (a alone) Run(ctx context.Context) error {
+	a.Controller.Run(ctx)
+	return nil
+}
+
 // simulatedWorld returns the environment of a simulated cluster.
 func simulatedWorld(cluster *demo.Cluster) (*world, error) {
 	values := demo.TrainValues{Cluster: cluster}
@@ -51,7 +62,16 @@ func simulatedWorld(cluster *demo.Cluster) (*world, error) {
 	retention.Heads[schemas.SamplesHead] = 96
 	retention.Runs, retention.Grace = 24*time.Hour, 24*time.Hour
 	return &world{
-		cluster: cluster, usage: cluster, services: demo.Services{Cluster: cluster}, trainValues: values,
+		control: func(c controller.Config, metrics registerer) (loop, error) {
+			c.Cluster, c.Usage = cmp.Or[controller.Cluster](c.Cluster, cluster), cmp.Or[controller.Usage](c.Usage, cluster)
+			c.Metrics = controller.NewMetrics(0)
+			metrics.MustRegister(c.Metrics)
+			control, err := controller.New(c)
+			return alone{control}, err
+		},
+		connect: func(c *api.Config, _ *artifact.Store) {
+			c.Services, c.TrainValues = demo.Services{Cluster: cluster}, values
+		},
 		clock: cluster.Clock(), simulation: cluster,
 		collector: func(backfill time.Duration) jobs.Func {
 			return collector.New(cluster.Source(), collector.Options{Backfill: backfill})

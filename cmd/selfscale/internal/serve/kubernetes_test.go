@@ -18,6 +18,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
+	"github.com/self-scaling/self-scaling/controller"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
 	"github.com/self-scaling/self-scaling/controller/cluster/clustertest"
@@ -125,7 +126,9 @@ spec:
 	m.show(time.Now().Add(-time.Hour))
 
 	watched, installed := clusterstate.New(client, clusterstate.Options{Log: log}), time.Now()
-	w.cluster, w.changed, w.usage, w.measured = watched, watched.Changed(), m.sampler, m.sampler.Measured()
+	configure(w, func(c *controller.Config) {
+		c.Cluster, c.Changed, c.Usage, c.Measured = watched, watched.Changed(), m.sampler, m.sampler.Measured()
+	})
 	w.inference = deciding(client, cluster.Scope{}, client.Installation, func() (*calendar.Calendars, error) { return calendar.Load(nil, nil) })
 	w.collector = func(backfill time.Duration) jobs.Func {
 		if time.Now().Equal(installed) {

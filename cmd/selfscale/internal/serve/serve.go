@@ -27,7 +27,6 @@ import (
 	"github.com/self-scaling/self-scaling/api/web"
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
-	"github.com/self-scaling/self-scaling/cmd/internal/scalingevents"
 	"github.com/self-scaling/self-scaling/cmd/internal/stores"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
@@ -47,16 +46,13 @@ import (
 // world is the environment of the process: a real cluster, or the simulated one of the
 // demonstration.
 type world struct {
-	cluster     controller.Cluster
-	changed     <-chan struct{} // nil if there is no watch
-	usage       controller.Usage
-	loads       controller.Loads
-	measured    <-chan struct{} // nil if usage does not tell of new readings
-	services    api.Services
-	trainValues api.TrainValuesStore
-	clock       clock.Clock
-	simulation  api.Simulation // nil for a real cluster
-	collector   func(backfill time.Duration) jobs.Func
+	// control returns the control loop over this cluster, and connect gives the cluster to the API.
+	control    func(controller.Config, registerer) (loop, error)
+	connect    func(*api.Config, *artifact.Store)
+	loads      controller.Loads
+	clock      clock.Clock
+	simulation api.Simulation // nil for a real cluster
+	collector  func(backfill time.Duration) jobs.Func
 	// calendars are the calendars and time zones of services; nil means none.
 	calendars func() (*calendar.Calendars, error)
 	trainer   trainer.Config
@@ -70,19 +66,18 @@ type world struct {
 	login  api.Login
 	// retention configures what the store keeps.
 	retention artifact.SweepOptions
-	sweeps    *controller.Retention // nil if nothing is deleted unasked
-	notify    func(controller.Notice)
-	admission func(context.Context) error // nil without a webhook
-	// events describes the cluster for ScalingEvents. It is nil where there are none.
-	events *scalingevents.Options
+	sweeps    *controller.Retention   // nil if nothing is deleted unasked
+	notify    func(controller.Notice) // optional
 	// run runs the environment until ctx ends. It is optional.
 	run func(ctx context.Context) error
 }
 
-// historyDays returns the number of days for a training.
-func (w *world) historyDays(ctx context.Context) (int, error) {
-	v, err := w.trainValues.TrainValues(ctx)
-	return v.History, err
+type registerer = prometheus.Registerer
+
+// loop is a control loop that runs until ctx ends, and says whether it is stuck.
+type loop interface {
+	Run(ctx context.Context) error
+	Live() error
 }
 
 // Run implements selfscale serve. It returns when ctx ends, or after a fatal error.
@@ -156,8 +151,7 @@ type server struct {
 	world      *world
 	store      *artifact.Store
 	pipelines  *embedded.Pipelines
-	controller *controller.Controller
-	events     *scalingevents.Runner // nil without a cluster
+	controller loop
 	view       *view.View
 	api        *api.Server
 	metrics    *prometheus.Registry
@@ -172,8 +166,14 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 			s.close()
 		}
 	}()
+	served := api.Config{}
+	w.connect(&served, store)
+	historyDays := func(ctx context.Context) (int, error) {
+		v, err := served.TrainValues.TrainValues(ctx)
+		return v.History, err
+	}
 	s.pipelines, err = embedded.New(embedded.Config{
-		Store: store, Collector: w.collector, Backfill: w.backfill, HistoryDays: w.historyDays, Calendars: w.calendars, Trainer: w.trainer, Inference: w.inference,
+		Store: store, Collector: w.collector, Backfill: w.backfill, HistoryDays: historyDays, Calendars: w.calendars, Trainer: w.trainer, Inference: w.inference,
 		Step: runs.Step, Version: version, KeepRuns: 500, Clock: w.clock, Log: log,
 	})
 	if err != nil {
@@ -186,14 +186,11 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 	if err := w.retain(o.Retention); err != nil {
 		return s, err
 	}
-	counts := controller.NewMetrics(0)
-	s.controller, err = controller.New(controller.Config{
-		Cluster: w.cluster, Changed: w.changed, Usage: w.usage, Loads: w.loads, Measured: w.measured, Runs: s.pipelines.Submitter(), Pipelines: workflows.All(),
-		Store:     func(context.Context) (*artifact.Store, error) { return store, nil },
-		Plans:     plans,
-		Retention: w.sweeps, Admission: w.admission,
-		Backfill: w.backfill, Notify: w.notify, Metrics: counts, Version: version, Clock: w.clock, Logger: log,
-	})
+	s.controller, err = w.control(controller.Config{
+		Loads: w.loads, Runs: s.pipelines.Submitter(), Pipelines: workflows.All(), Plans: plans, Retention: w.sweeps,
+		Store:    func(context.Context) (*artifact.Store, error) { return store, nil },
+		Backfill: w.backfill, Notify: w.notify, Version: version, Clock: w.clock, Logger: log,
+	}, s.metrics)
 	if err != nil {
 		return s, err
 	}
@@ -206,21 +203,15 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 	if s.view, err = view.New(store, looks); err != nil {
 		return s, err
 	}
-	var events api.ScalingEvents
-	if w.events != nil {
-		w.events.Store = func(context.Context) (*artifact.Store, error) { return store, nil }
-		s.events, events = scalingevents.NewRunner(*w.events), scalingevents.NewService(*w.events)
-		s.metrics.MustRegister(s.events)
-	}
 	s.api, err = api.New(api.Config{
-		View: s.view, Services: w.services, TrainValues: w.trainValues, Submitter: runs.Submitter(s.pipelines.Submitter()), Pipelines: workflows.All(),
+		View: s.view, Services: served.Services, TrainValues: served.TrainValues, Submitter: runs.Submitter(s.pipelines.Submitter()), Pipelines: workflows.All(),
 		Records: records{record.NewReader(store)}, Sweep: s.sweep, Rollback: s.rollBack, Access: w.access, Page: web.Handler(""), Hosts: s.hosts(),
-		Login: w.login, ScalingEvents: events, Prices: o.Page.Prices, Version: version, Refresh: refresh, Simulation: w.simulation, Clock: w.clock, Metrics: s.metrics, Log: log,
+		Login: w.login, ScalingEvents: served.ScalingEvents, Live: s.controller.Live, Prices: o.Page.Prices, Version: version, Refresh: refresh, Simulation: w.simulation, Clock: w.clock, Metrics: s.metrics, Log: log,
 	})
 	if err != nil {
 		return s, err
 	}
-	s.metrics.MustRegister(counts, command.BuildInfo("selfscale", version), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	s.metrics.MustRegister(command.BuildInfo("selfscale", version), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return s, nil
 }
 
@@ -312,12 +303,9 @@ func (s *server) run(ctx context.Context, c cli.Console, tracer *tracing.Tracer)
 			return externalscaler.Serve(ctx, &externalscaler.Scaler{Floor: s.api.Floor}, keda, nil)
 		})
 	}
-	group.Go(func() error { s.controller.Run(ctx); return nil })
+	group.Go(func() error { return s.controller.Run(ctx) })
 	group.Go(func() error { s.api.Run(ctx); return nil })
 	group.Go(func() error { s.watchVolume(ctx); return nil })
-	if s.events != nil {
-		group.Go(func() error { s.events.Run(ctx); return nil })
-	}
 	if s.world.run != nil {
 		group.Go(func() error { return s.world.run(ctx) })
 	}

@@ -3,6 +3,7 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -74,12 +75,15 @@ func (x morning) run(t *testing.T, shipped bool) (out outcome) {
 		check(t, err)
 		var mu sync.Mutex
 		measured := make(chan struct{}, 1)
-		w.clock, w.measured, w.run = clock.RealClock{}, measured, nil
+		w.clock, w.run = clock.RealClock{}, nil
 		w.notify = func(n controller.Notice) {
 			mu.Lock()
 			defer mu.Unlock()
 			out.notices = append(out.notices, n.Reason)
 		}
+		configure(w, func(c *controller.Config) {
+			c.Measured = cmp.Or[<-chan struct{}](c.Measured, measured)
+		})
 		read, apply := func() { measured <- struct{}{} }, func(time.Duration) {}
 		if shipped {
 			m := newMirror(t, api, w, pods, log)
@@ -114,6 +118,15 @@ func sleepUntil(at time.Time) {
 	synctest.Wait()
 }
 
+// configure changes what the control loop of a world works on.
+func configure(w *world, change func(*controller.Config)) {
+	control := w.control
+	w.control = func(c controller.Config, metrics registerer) (loop, error) {
+		change(&c)
+		return control(c, metrics)
+	}
+}
+
 // start runs a world's controller and pipelines, and returns what stops them.
 func start(t *testing.T, w *world, log *slog.Logger) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
@@ -125,7 +138,7 @@ func start(t *testing.T, w *world, log *slog.Logger) (stop func()) {
 	check(t, err)
 	check(t, s.begin(ctx))
 	var running sync.WaitGroup
-	running.Go(func() { s.controller.Run(ctx) })
+	running.Go(func() { _ = s.controller.Run(ctx) }) // it only ends with ctx
 	if w.run != nil {
 		running.Go(func() { _ = w.run(ctx) }) // it only ends with ctx
 	}

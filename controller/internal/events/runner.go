@@ -1,16 +1,15 @@
-package scalingevents
+package events
 
 import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"runtime/debug"
 	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -27,17 +26,14 @@ type Runner struct {
 	metrics.Collector
 	keeper *bind.Keeper
 	reader reader
-	kicked chan struct{}
 	once   sync.Once // for the warning that events cannot be read
 	// settled is the time of the last turn that found nothing to do, if none has had any since.
 	settled time.Time
 }
 
-// NewRunner returns a runner that does nothing before [Runner.Run].
+// NewRunner returns the task events of a controller.
 func NewRunner(o Options) *Runner {
-	r := &Runner{installation: newInstallation(o), kicked: make(chan struct{}, 1)}
-	r.keeper, r.reader.asked = bind.NewKeeper(r.Client, o.Scope.Namespaces...), make(chan questions, 1)
-	return r
+	return &Runner{installation: installation{o}, keeper: bind.NewKeeper(o.Quick, o.Scope.Namespaces...), reader: reader{asked: make(chan questions, 1)}}
 }
 
 // The times between two turns.
@@ -45,91 +41,49 @@ const (
 	whileMoving  = 10 * time.Second // floors are rising or falling, pods are starting, or a turn has failed
 	whileHolding = 30 * time.Second
 	whileWaiting = time.Minute
-	whileFar     = 5 * time.Minute // the next ramp is more than a day ahead
 	// Without any event, autoscalers and policies are still checked this often, because a backup may bring
 	// an old floor back.
 	whileSettled = time.Hour
-	// turnTimeout limits one turn, and resultWait the time for which the result of an event is looked for.
-	turnTimeout = 2 * time.Minute
-	resultWait  = 24 * time.Hour
+	// resultWait is the time for which the result of an event is looked for.
+	resultWait = 24 * time.Hour
 )
 
-// Run works until ctx ends. It may then be called again.
-func (r *Runner) Run(ctx context.Context) {
+// Watch implements [controller.Events].
+func (r *Runner) Watch(ctx context.Context, kick func()) {
 	var all sync.WaitGroup
-	defer all.Wait()
-	defer r.Observe(nil, time.Time{})
 	for _, namespace := range r.homes() {
-		all.Go(func() { r.watch(ctx, namespace) })
+		generations := map[string]int64{}
+		all.Go(func() {
+			wait.UntilWithContext(ctx, func(ctx context.Context) { r.watch(ctx, namespace, generations, kick) }, whileMoving)
+		})
 	}
-	all.Go(func() { r.read(ctx) })
-	r.settled = time.Time{}
-	told := ""
-	for ctx.Err() == nil {
-		began := time.Now()
-		wait, err := r.attempt(ctx)
-		text := ""
-		if err != nil && ctx.Err() == nil {
-			wait, text = min(wait, whileMoving), err.Error()
-		}
-		if text != "" && text != told {
-			r.Log.Error("task failed", "task", "events", "error", text)
-		}
-		told = text
-		took := time.Since(began) // in a large cluster, the lists of pods take a while
-		sleep(ctx, max(wait-took, min(took, wait)), r.kicked)
-	}
+	r.read(ctx, kick)
+	all.Wait()
+	r.Observe(nil, time.Time{})
 }
 
-func sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	case <-wake:
+// watch asks for a turn whenever an event of a namespace is created, edited or deleted, until it fails. Meanwhile,
+// the regular turns find the changes.
+func (r *Runner) watch(ctx context.Context, namespace string, generations map[string]int64, kick func()) {
+	w, err := r.Quick.Dynamic.Resource(resource).Namespace(namespace).Watch(ctx, metav1.ListOptions{})
+	if err != nil {
+		return
 	}
-}
-
-func (r *Runner) kick() {
-	select {
-	case r.kicked <- struct{}{}:
-	default:
-	}
-}
-
-// watch asks for a turn whenever an event of a namespace is created, edited or deleted. If it cannot, the
-// next regular turn finds the change.
-func (r *Runner) watch(ctx context.Context, namespace string) {
-	generations := map[string]int64{}
-	for ctx.Err() == nil {
-		seconds := int64(whileFar.Seconds())
-		w, err := r.Client.Dynamic.Resource(resource).Namespace(namespace).Watch(ctx, metav1.ListOptions{TimeoutSeconds: &seconds})
-		if err != nil {
-			wait := whileMoving
-			if unavailable(err) {
-				wait = whileWaiting
-			}
-			sleep(ctx, wait, nil)
-			continue
+	defer w.Stop()
+	kick() // for what was deleted while nobody watched
+	for change := range w.ResultChan() {
+		o, ok := change.Object.(metav1.Object)
+		if !ok {
+			return
 		}
-		r.kick() // for what was deleted while nobody watched
-		for change := range w.ResultChan() {
-			o, ok := change.Object.(metav1.Object)
-			if !ok {
-				break
-			}
-			key := o.GetNamespace() + "/" + o.GetName()
-			if known, seen := generations[key]; change.Type != watch.Modified || !seen || known != o.GetGeneration() {
-				r.kick()
-			}
-			generations[key] = o.GetGeneration()
-			if change.Type == watch.Deleted {
-				delete(generations, key)
-			}
+		key := o.GetNamespace() + "/" + o.GetName()
+		if known, seen := generations[key]; change.Type != watch.Modified || !seen || known != o.GetGeneration() {
+			kick()
 		}
-		w.Stop()
-		sleep(ctx, time.Second, nil)
+		generations[key] = o.GetGeneration()
+		if change.Type == watch.Deleted {
+			delete(generations, key)
+		}
 	}
 }
 
@@ -137,7 +91,7 @@ func (r *Runner) watch(ctx context.Context, namespace string) {
 func unavailable(err error) bool { return apierrors.IsNotFound(err) || cluster.IsForbidden(err) }
 
 // read answers the questions of the turns until ctx ends.
-func (r *Runner) read(ctx context.Context) {
+func (r *Runner) read(ctx context.Context, kick func()) {
 	failed := false
 	for {
 		select {
@@ -150,22 +104,20 @@ func (r *Runner) read(ctx context.Context) {
 			}
 			failed = err != nil
 			if news {
-				r.kick()
+				kick()
 			}
 		}
 	}
 }
 
-// attempt is a turn with a time limit. A panic counts as a failure.
-func (r *Runner) attempt(ctx context.Context) (wait time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
-	defer cancel()
-	defer func() {
-		if p := recover(); p != nil {
-			wait, err = whileMoving, fmt.Errorf("a turn panicked: %v\n%s", p, debug.Stack())
-		}
-	}()
-	return r.turn(ctx)
+// Turn implements [controller.Events].
+func (r *Runner) Turn(ctx context.Context, now time.Time) (time.Time, error) {
+	wait, err := r.turn(ctx)
+	if err != nil {
+		wait = min(wait, whileMoving)
+	}
+	took := r.Clock.Since(now) // in a large cluster, the lists of pods take a while
+	return now.Add(max(wait, min(2*took, wait+took))), err
 }
 
 // turn plans each event, writes its status, and then writes the floors that the statuses ask for. It returns
@@ -202,7 +154,7 @@ func (r *Runner) turn(ctx context.Context) (time.Duration, error) {
 		return whileWaiting, errors.Join(errs...)
 	}
 	r.settled = time.Time{}
-	s, err := r.look(ctx, open)
+	s, err := r.look(ctx)
 	if err != nil {
 		return whileMoving, errors.Join(append(errs, err)...)
 	}
@@ -218,7 +170,7 @@ func (r *Runner) turn(ctx context.Context) (time.Duration, error) {
 		planned = append(planned, &o.ScalingEvent)
 		q.add(s, o)
 	}
-	_, err = r.keeper.SetEventFloors(ctx, s.autoscalers, now, s.floors(planned, now))
+	_, err = r.keeper.SetEventFloors(ctx, s.Autoscalers, now, s.floors(planned, now))
 	err = errors.Join(append(errs, err, r.remember(ctx, s, planned, now))...)
 	if len(open) == 0 && err == nil {
 		r.settled = now
@@ -243,7 +195,7 @@ func ahead(o *object, all []*object, open map[*object]*selection) []*schemas.Sca
 
 // conclude writes the status of an event that is over, with its result once the store has it.
 func (r *Runner) conclude(ctx context.Context, o *object, known answers, q *questions, now time.Time) error {
-	status := r.planner.Plan(&o.ScalingEvent, nil, now)
+	status := event.Planner(r.Prices).Plan(&o.ScalingEvent, nil, now)
 	event.Observe(&status, known.peaks[resultKey(o)])
 	event.Summarize(&o.Spec, &status, now)
 	err := r.setStatus(ctx, o, status)
@@ -267,15 +219,12 @@ func (q *questions) add(s *snapshot, o *object) {
 
 // nextTurn returns the time until some events need the next turn.
 func nextTurn(events []*schemas.ScalingEvent, now time.Time) time.Duration {
-	wait := whileFar
-	if len(events) == 0 {
-		return whileWaiting
-	}
+	wait := whileWaiting
 	for _, e := range events {
 		switch s := &e.Status; {
-		case s.Phase == schemas.EventScheduled && s.RampStart.Sub(now) > 24*time.Hour, s.Phase == schemas.EventInvalid:
+		case s.Phase == schemas.EventInvalid:
 		case s.Phase == schemas.EventScheduled:
-			wait = min(wait, whileWaiting, s.RampStart.Sub(now))
+			wait = min(wait, s.RampStart.Sub(now))
 		case s.Phase == schemas.EventActive && s.Total.Ready == s.Total.Planned:
 			wait = min(wait, whileHolding, s.End.Sub(now))
 		default:

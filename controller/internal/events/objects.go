@@ -1,9 +1,9 @@
-// Package scalingevents connects the arithmetic of package event to a cluster and a store. A [Runner] carries
+// Package events connects the arithmetic of package event to a cluster and a store. A [Runner] carries
 // the ScalingEvents out as a part of the controller, and a [Service] checks, creates and deletes them for the
 // REST API. Both plan with the same code, so a dry run shows what the controller would do.
 //
 // The store is needed only for forecasts and for the result of an event. Nothing else waits for it.
-package scalingevents
+package events
 
 import (
 	"cmp"
@@ -24,42 +24,23 @@ import (
 
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/controller/cluster/bind"
+	"github.com/self-scaling/self-scaling/controller/internal/workloads"
 	"github.com/self-scaling/self-scaling/internal/event"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 	"github.com/self-scaling/self-scaling/store/artifact"
 )
 
-// Options describe an installation. Client is required, and names its namespace.
+// Options describe an installation.
 type Options struct {
-	Client *cluster.Client
-	Scope  cluster.Scope
+	*workloads.Source
 	// Store returns the store, or an error while it is not available. Without it, there are no forecasts.
 	Store  func(context.Context) (*artifact.Store, error)
 	Prices wire.Prices
-	Clock  clock.PassiveClock // the default is the real one
-	Log    *slog.Logger       // the default discards everything
 }
 
 // installation is what a [Runner] and a [Service] share.
-type installation struct {
-	Options
-	planner event.Planner
-}
-
-func newInstallation(o Options) installation {
-	if o.Clock == nil {
-		o.Clock = clock.RealClock{}
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
-	if own, err := o.Client.WithLimit(bind.QPS); err == nil { // an incident must not wait for other requests
-		o.Client = own
-	}
-	return installation{o, event.Planner(o.Prices)}
-}
+type installation struct{ Options }
 
 // now returns the time in whole seconds, as a status has it.
 func (in *installation) now() time.Time { return in.Clock.Now().UTC().Truncate(time.Second) }
@@ -117,7 +98,7 @@ func (in *installation) list(ctx context.Context) ([]*object, error) {
 	var out []*object
 	var refused error
 	for _, namespace := range in.homes() {
-		list, err := in.Client.Dynamic.Resource(resource).Namespace(namespace).List(ctx, metav1.ListOptions{})
+		list, err := in.Quick.Dynamic.Resource(resource).Namespace(namespace).List(ctx, metav1.ListOptions{})
 		if cluster.IsForbidden(err) {
 			refused = explain("list ScalingEvents", err)
 			continue
@@ -203,7 +184,7 @@ func (in *installation) setStatus(ctx context.Context, o *object, status schemas
 		"metadata": map[string]any{"name": o.Name, "namespace": o.Namespace, "resourceVersion": o.version},
 	})
 	force := true
-	_, err = in.Client.Dynamic.Resource(resource).Namespace(o.Namespace).Patch(ctx, o.Name, types.ApplyPatchType, data, metav1.PatchOptions{FieldManager: cluster.FieldManager + "-status", Force: &force}, "status")
+	_, err = in.Quick.Dynamic.Resource(resource).Namespace(o.Namespace).Patch(ctx, o.Name, types.ApplyPatchType, data, metav1.PatchOptions{FieldManager: cluster.FieldManager + "-status", Force: &force}, "status")
 	if err != nil {
 		return cluster.Error("write the status of ScalingEvent "+o.String(), err)
 	}
@@ -214,10 +195,10 @@ func (in *installation) setStatus(ctx context.Context, o *object, status schemas
 	return nil
 }
 
-// Forget says in the status of each event that has not ended that nothing carries it out any more. It is
-// for an uninstall, which has restored the autoscalers.
-func Forget(ctx context.Context, client *cluster.Client, scope cluster.Scope) error {
-	in := newInstallation(Options{Client: client, Scope: scope})
+// Forget says in the status of each event that has not ended that nothing carries it out any more.
+func Forget(ctx context.Context, client *cluster.Client, namespaces []string) error {
+	source := workloads.NewSource(workloads.Options{Client: client, Scope: cluster.Scope{Namespaces: namespaces}, Clock: clock.RealClock{}, Log: slog.New(slog.DiscardHandler)})
+	in := installation{Options{Source: source}}
 	all, err := in.list(ctx)
 	if apierrors.IsNotFound(err) {
 		return nil

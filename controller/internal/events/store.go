@@ -1,4 +1,4 @@
-package scalingevents
+package events
 
 import (
 	"context"

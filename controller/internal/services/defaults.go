@@ -1,4 +1,4 @@
-package clusterservices
+package services
 
 import (
 	"cmp"

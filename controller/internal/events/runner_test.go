@@ -1,8 +1,9 @@
-package scalingevents
+package events
 
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 	"github.com/self-scaling/self-scaling/controller/cluster/clustertest"
+	"github.com/self-scaling/self-scaling/controller/internal/workloads"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/columnar"
 	"github.com/self-scaling/self-scaling/store/artifact"
@@ -51,7 +53,7 @@ func newWorld(t *testing.T, manifests ...string) *world {
 	client, err := cluster.NewClient(w.server.Config())
 	check(t, err)
 	client.Installation = "home"
-	w.options = Options{Client: client, Clock: w.clock, Prices: wire.Prices{CoreHour: 1}, Store: func(context.Context) (*artifact.Store, error) { return w.store, nil }}
+	w.options = Options{Source: workloads.NewSource(workloads.Options{Client: client, Clock: w.clock, Log: slog.New(slog.DiscardHandler)}), Prices: wire.Prices{CoreHour: 1}, Store: func(context.Context) (*artifact.Store, error) { return w.store, nil }}
 	return w
 }
 

@@ -1,10 +1,8 @@
-package scalingevents
+package events
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/internal/workloads"
 	"github.com/self-scaling/self-scaling/internal/event"
 	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -21,14 +20,10 @@ import (
 
 // snapshot is the cluster at one time.
 type snapshot struct {
-	autoscalers *cluster.Autoscalers
-	policies    cluster.Policies
-	unreadable  map[cluster.ServiceKey]error
-	home        string // the namespace of the installation
-	paused      bool   // the whole installation
-	readOnly    bool
-	quotas      cluster.Quotas
-	members     []*member // sorted
+	*workloads.Set
+	home    string // the namespace of the installation
+	quotas  cluster.Quotas
+	members []*member // sorted
 }
 
 // member is a workload that an event may select.
@@ -38,70 +33,27 @@ type member struct {
 	autoscaler *cluster.Autoscaler
 }
 
-// fewNamespaces is the number of namespaces up to which workloads are listed by namespace.
-const fewNamespaces = 5
-
-// look reads the autoscalers and the policies, and the workloads that some selections may select.
-func (in *installation) look(ctx context.Context, selections []*selection) (*snapshot, error) {
-	var err error
-	s := &snapshot{home: in.Client.Installation, readOnly: in.Client.ReadOnly, unreadable: map[cluster.ServiceKey]error{}}
-	s.autoscalers, err = in.Client.SharedAutoscalers(ctx, in.Scope.Namespaces...)
+func (in *installation) look(ctx context.Context) (*snapshot, error) {
+	set, err := in.Read(ctx, 0)
 	if err != nil {
 		return nil, err
 	}
-	all, unreadable, err := in.Client.ListPolicies(ctx, in.Scope.Namespaces...)
-	if err != nil {
-		return nil, err
-	}
-	s.policies = cluster.NewPolicies(all)
-	if len(selections) == 0 {
-		return s, nil
-	}
-	for _, err := range unreadable {
-		var p *cluster.UnreadablePolicy
-		if errors.As(err, &p) && s.policies[p.Key] == nil {
-			s.unreadable[p.Key] = err
-		}
-	}
-	s.paused, err = in.Client.AllPaused(ctx)
-	if err != nil {
-		return nil, err
-	}
-	scope, named := in.Scope, []string(nil)
-	for _, x := range selections {
-		named = append(named, x.namespaces...)
-	}
-	named = slices.Compact(slices.Sorted(slices.Values(named)))
-	if len(named) <= fewNamespaces && !slices.ContainsFunc(selections, func(x *selection) bool { return x.namespaces == nil }) {
-		scope.Namespaces = named
-	}
-	s.autoscalers.UseNames(all)
-	components, err := in.Client.ComponentsUnder(ctx, scope, s.autoscalers)
-	if err != nil {
-		return nil, err
-	}
-	for _, c := range components {
-		if in.watches(c.ID.Namespace) {
-			s.members = append(s.members, s.member(c))
-		}
+	s := &snapshot{Set: set, home: in.Client.Installation}
+	for _, w := range set.Workloads() {
+		s.members = append(s.members, s.member(w))
 	}
 	// Quotas are read after the pods, so that a pod which starts in between does not look like free room.
-	s.quotas, err = in.Client.Quotas(ctx, scope)
+	s.quotas, err = in.Quick.Quotas(ctx, in.Scope)
 	return s, err
 }
 
-func (s *snapshot) member(c *cluster.Component) *member {
-	m := &member{Component: c, autoscaler: cmp.Or(c.Owner.User, c.Owner.Ours)}
-	policy, err := s.policies.Policy(c)
-	err = cmp.Or(err, s.unreadable[serviceOf(c.ID)])
-	if err != nil {
-		policy = c.BasePolicy()
-	}
+func (s *snapshot) member(c *workloads.Workload) *member {
+	m := &member{Component: c.Component, autoscaler: c.Autoscaler()}
 	m.Workload = event.Workload{
-		ID: c.ID, Replicas: c.Replicas, Base: c.Replicas, Ready: c.Ready, Existing: c.Target.CurrentReplicas, Requests: c.Requests, Policy: policy,
+		ID: c.ID, Replicas: c.Replicas, Base: c.Replicas, Ready: c.Ready, Existing: c.Target.CurrentReplicas, Requests: c.Requests, Policy: c.Policy,
 		ClusterFull: c.Target.CapacityLeft != nil, RaiseMax: m.raiseMax,
 	}
-	m.Barred, m.Uncertain = s.barred(m, err)
+	m.Barred, m.Uncertain = s.barred(m, c.Problem)
 	if m.autoscaler != nil {
 		raised := floor.ParseEvent(m.autoscaler.Object.GetAnnotations()[cluster.AnnotationEventFloor])
 		if raised.Replicas >= c.Replicas { // the pods are those of an event, and not those of the load
@@ -109,10 +61,6 @@ func (s *snapshot) member(c *cluster.Component) *member {
 		}
 	}
 	return m
-}
-
-func serviceOf(id schemas.ComponentID) cluster.ServiceKey {
-	return cluster.ServiceKey{Namespace: id.Namespace, Service: id.Service}
 }
 
 // barred returns why a workload can have no floor, or nil, and whether that is only for a lack of knowledge.
@@ -123,11 +71,11 @@ func (s *snapshot) barred(m *member, invalid error) (*schemas.EventObstacle, boo
 		return &schemas.EventObstacle{Reason: reason, Message: strings.ToUpper(message[:1]) + message[1:] + ".", Command: command}
 	}
 	switch a := m.autoscaler; {
-	case s.readOnly:
+	case c.ReadOnly:
 		return obstacle("ReadOnly", "the installation has readOnly: true, so it writes no floor", ""), false
-	case s.paused:
+	case s.AllPaused:
 		return obstacle("Paused", "the whole installation is paused", "kubectl selfscale resume --all"), false
-	case s.policies.Paused(id):
+	case s.Effective.Paused(id):
 		return obstacle("Paused", "it is paused", "kubectl selfscale resume "+id.Namespace+"/"+id.Service), false
 	case a != nil && cluster.IsPaused(a.Object):
 		return obstacle("Paused", a.String()+" is paused by an annotation", fmt.Sprintf("kubectl annotate %s %s-", kubectlName(a), cluster.AnnotationPaused)), false
@@ -198,7 +146,7 @@ func (in *installation) plan(s *snapshot, e *schemas.ScalingEvent, by *selection
 		w.Usual, w.Existing, w.Quota = usual[askOf(e, w.ID)], max(w.Existing, promised[w.ID]), roomOf(quotas, m)
 		workloads[i] = w
 	}
-	status := in.planner.Plan(e, workloads, now)
+	status := event.Planner(in.Prices).Plan(e, workloads, now)
 	if now.Before(status.End) {
 		s.remedyQuotas(&status, promised)
 	}

@@ -1,4 +1,4 @@
-package scalingevents
+package events
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
+	"github.com/self-scaling/self-scaling/controller/internal/workloads"
 	"github.com/self-scaling/self-scaling/internal/event"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
@@ -68,11 +69,11 @@ func (in *installation) remember(ctx context.Context, s *snapshot, events []*sch
 	names := map[cluster.ServiceKey][]string{}
 	begun(events, func(e *schemas.ScalingEvent, w *schemas.EventWorkload) {
 		id := w.ID()
-		present[id], names[serviceOf(id)] = append(present[id], event.PeriodOf(e, w)), append(names[serviceOf(id)], id.Component)
+		present[id], names[workloads.GroupOf(id)] = append(present[id], event.PeriodOf(e, w)), append(names[workloads.GroupOf(id)], id.Component)
 	})
 	var group errgroup.Group
 	group.SetLimit(8)
-	for key, p := range s.policies {
+	for key, p := range s.Effective {
 		known, next := cluster.EventPeriods(p), map[string][]schemas.EventPeriod{}
 		for _, name := range slices.AppendSeq(names[key], maps.Keys(known)) {
 			id := schemas.ComponentID{Namespace: key.Namespace, Service: key.Service, Component: name}
@@ -91,7 +92,7 @@ func (in *installation) remember(ctx context.Context, s *snapshot, events []*sch
 		}
 		group.Go(func() error {
 			patch, _ := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]any{cluster.AnnotationEvents: value}}})
-			_, err := in.Client.Dynamic.Resource(v1alpha1.GroupVersionResource).Namespace(p.Namespace).Patch(ctx, p.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: cluster.FieldManager})
+			_, err := in.Quick.Dynamic.Resource(v1alpha1.GroupVersionResource).Namespace(p.Namespace).Patch(ctx, p.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: cluster.FieldManager})
 			if apierrors.IsNotFound(err) {
 				return nil
 			}

@@ -1,4 +1,4 @@
-package clusterservices_test
+package services_test
 
 import (
 	"fmt"
@@ -14,9 +14,9 @@ import (
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/wire"
-	"github.com/self-scaling/self-scaling/cmd/internal/clusterservices"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/clustertest"
+	"github.com/self-scaling/self-scaling/controller/internal/services"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -58,7 +58,7 @@ spec:
   - {name: web, quantile: 90, leadTime: 90s, announced: [{name: lunch, start: "13:00", end: "14:00", minReplicas: 5}]}
 `
 
-func open(t *testing.T, documents ...string) (*clustertest.Server, *clusterservices.Services, *clocktesting.FakePassiveClock) {
+func open(t *testing.T, documents ...string) (*clustertest.Server, *services.Services, *clocktesting.FakePassiveClock) {
 	t.Helper()
 	server := clustertest.New(t, clustertest.Kinds()...)
 	server.Load("kubectl", strings.Join(documents, "\n---\n"))
@@ -67,7 +67,7 @@ func open(t *testing.T, documents ...string) (*clustertest.Server, *clusterservi
 		t.Fatal(err)
 	}
 	clock := clocktesting.NewFakePassiveClock(time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC))
-	return server, clusterservices.New(client, "self-scaling", clusterservices.Options{Clock: clock}), clock
+	return server, services.New(client, "self-scaling", services.Options{Clock: clock}), clock
 }
 
 func ptr[T any](v T) *T { return &v }

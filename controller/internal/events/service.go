@@ -1,4 +1,4 @@
-package scalingevents
+package events
 
 import (
 	"context"
@@ -26,7 +26,7 @@ type Service struct {
 var _ api.ScalingEvents = (*Service)(nil)
 
 // NewService returns the events of an installation. It makes no request.
-func NewService(o Options) *Service { return &Service{newInstallation(o), make(chan struct{}, 1)} }
+func NewService(o Options) *Service { return &Service{installation{o}, make(chan struct{}, 1)} }
 
 // Home implements [api.ScalingEvents].
 func (s *Service) Home() string { return s.Client.Installation }
@@ -69,7 +69,7 @@ func (s *Service) check(ctx context.Context, e schemas.ScalingEvent) (schemas.Sc
 	if err != nil {
 		return e, err
 	}
-	state, err := s.look(ctx, []*selection{by})
+	state, err := s.look(ctx)
 	if err != nil {
 		return e, err
 	}

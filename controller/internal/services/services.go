@@ -1,11 +1,10 @@
-// Package clusterservices implements the interfaces of the REST API over a Kubernetes cluster: its
+// Package services implements the interfaces of the REST API over a Kubernetes cluster: its
 // components, its ScalingPolicies and its train values.
-package clusterservices
+package services
 
 import (
 	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"maps"
 	"slices"
@@ -20,6 +19,8 @@ import (
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/internal/workloads"
+	"github.com/self-scaling/self-scaling/internal/policyspec"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -46,11 +47,10 @@ type Services struct {
 	paused  atomic.Bool // the whole installation, at the last look
 	reading sync.Mutex  // held while workloads are read
 
-	mu         sync.Mutex
-	components []*cluster.Component
-	read       time.Time // when the workloads were; zero before the first time
-	policies   cluster.Policies
-	problems   map[cluster.ServiceKey]error
+	source *workloads.Source
+	set    atomic.Pointer[workloads.Set] // nil before the first time
+	// policies are those of the last look, or nil after a change.
+	policies atomic.Pointer[workloads.Policies]
 }
 
 var (
@@ -66,93 +66,56 @@ func New(client *cluster.Client, namespace string, o Options) *Services {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Services{client: client, namespace: namespace, options: o, looks: rate.NewLimiter(looks, 4*looks)}
+	source := workloads.NewSource(workloads.Options{Client: client, Scope: o.Scope, Clock: o.Clock, Log: o.Log})
+	return &Services{client: client, namespace: namespace, options: o, looks: rate.NewLimiter(looks, 4*looks), source: source}
 }
 
-// workloads returns the components, read anew where they are older than maxAge.
-func (s *Services) workloads(ctx context.Context, maxAge time.Duration) ([]*cluster.Component, error) {
+// workloads returns the workloads, read anew where they are older than maxAge.
+func (s *Services) workloads(ctx context.Context, maxAge time.Duration) (*workloads.Set, error) {
 	s.reading.Lock()
 	defer s.reading.Unlock()
-	s.mu.Lock()
-	known, read := s.components, s.read
-	s.mu.Unlock()
-	if !read.IsZero() && s.options.Clock.Since(read) < maxAge {
+	if known := s.set.Load(); known != nil && s.options.Clock.Since(known.Listed) < maxAge {
 		return known, nil
 	}
-	now := s.options.Clock.Now()
-	found, err := s.client.Components(ctx, s.options.Scope)
-	if err != nil {
-		return nil, err
+	set, err := s.source.Read(ctx, 0)
+	if err == nil {
+		s.set.Store(set)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.components, s.read = found, now
-	return found, nil
+	return set, err
 }
 
-// readPolicies reads all policies. One that cannot be read is logged when that
-// begins.
-func (s *Services) readPolicies(ctx context.Context) (cluster.Policies, error) {
-	policies, unreadable, err := s.client.Policies(ctx, s.options.Scope.Namespaces...)
+// read is [Services.workloads] under the newest policies.
+func (s *Services) read(ctx context.Context, maxAge time.Duration) (*workloads.Set, error) {
+	set, err := s.workloads(ctx, maxAge)
 	if err != nil {
 		return nil, err
 	}
-	problems := map[cluster.ServiceKey]error{}
-	for name, err := range unreadable {
-		var p *cluster.UnreadablePolicy
-		if !errors.As(err, &p) {
-			continue
-		}
-		problems[p.Key] = err
-		s.mu.Lock()
-		known := s.problems[p.Key] != nil
-		s.mu.Unlock()
-		if !known {
-			s.options.Log.Warn("a policy cannot be read", "policy", name, "error", err)
-		}
+	policies, err := s.source.ListPolicies(ctx)
+	if err != nil {
+		return nil, err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.policies, s.problems = policies, problems
-	return policies, nil
+	s.policies.Store(policies)
+	s.paused.Store(policies.AllPaused)
+	return set.Under(policies), nil
 }
 
 // Components implements [api.Services].
 func (s *Services) Components(ctx context.Context) ([]wire.Component, error) {
-	components, err := s.workloads(ctx, every)
+	set, err := s.read(ctx, every)
 	if err != nil {
 		return nil, err
 	}
-	policies, err := s.readPolicies(ctx)
-	if err != nil {
-		return nil, err
-	}
-	s.mu.Lock()
-	problems, read := s.problems, s.read
-	s.mu.Unlock()
-	if paused, err := s.client.AllPaused(ctx); err == nil {
-		s.paused.Store(paused)
-	}
-	out := make([]wire.Component, 0, len(components))
-	for _, c := range components {
-		key := cluster.ServiceKey{Namespace: c.ID.Namespace, Service: c.ID.Service}
-		resolved, err := policies.Resolve(c)
-		if err == nil {
-			err = problems[key]
-		}
-		if err != nil {
-			// Nothing is known of what is wanted, so that nothing is done.
-			resolved = cluster.Resolved{Policy: c.BasePolicy()}
-		}
-		policy := resolved.Policy
-		shown := component(c, policy, policies[key], err)
-		shown.Paused, shown.Withheld = policies.Paused(c.ID), policies.Withheld(c)
-		describeSettings(&shown, c, &resolved)
-		shown.Promotion = promotionOf(c.ID.Component, policies[key], &resolved)
+	out := make([]wire.Component, 0, len(set.Components))
+	for _, w := range set.Workloads() {
+		own := set.Effective[workloads.GroupOf(w.ID)]
+		shown := component(w.Component, w.Policy, own, w.Problem)
+		shown.Paused, shown.Withheld = w.Paused, set.Effective.Withheld(w.Component)
+		describeSettings(&shown, w.Component, &w.Resolved)
+		shown.Promotion = promotionOf(w.ID.Component, own, &w.Resolved)
 		if shown.AutoscalerMin != nil {
-			shown.AutoscalerAt = read
+			shown.AutoscalerAt = set.Listed
 		}
-		shown.NextFloor = wire.NewNextFloor(policy.Announced, s.options.Clock.Now())
+		shown.NextFloor = wire.NewNextFloor(w.Policy.Announced, s.options.Clock.Now())
 		out = append(out, shown)
 	}
 	return out, nil
@@ -197,27 +160,21 @@ func component(c *cluster.Component, policy schemas.Policy, set *v1alpha1.Scalin
 // Policies implements [api.Services]. A service without a policy has one in which
 // nothing is set.
 func (s *Services) Policies(ctx context.Context) ([]api.ServicePolicy, error) {
-	components, err := s.workloads(ctx, every)
+	set, err := s.workloads(ctx, every)
+	if known := s.policies.Load(); err == nil && known != nil {
+		set = set.Under(known)
+	} else if err == nil {
+		set, err = s.read(ctx, every)
+	}
 	if err != nil {
 		return nil, err
 	}
-	s.mu.Lock()
-	policies := s.policies
-	s.mu.Unlock()
-	if policies == nil {
-		if policies, err = s.readPolicies(ctx); err != nil {
-			return nil, err
-		}
-	}
 	found := map[cluster.ServiceKey]api.ServicePolicy{}
-	for key, p := range policies {
-		found[key] = PolicyOf(p)
+	for _, c := range set.Components {
+		found[workloads.GroupOf(c.ID)] = none(workloads.GroupOf(c.ID))
 	}
-	for _, c := range components {
-		key := cluster.ServiceKey{Namespace: c.ID.Namespace, Service: c.ID.Service}
-		if _, ok := found[key]; !ok {
-			found[key] = none(key)
-		}
+	for key, p := range set.Effective {
+		found[key] = PolicyOf(p)
 	}
 	keys := slices.SortedFunc(maps.Keys(found), func(a, b cluster.ServiceKey) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Service, b.Service))
@@ -229,6 +186,12 @@ func (s *Services) Policies(ctx context.Context) ([]api.ServicePolicy, error) {
 	return out, nil
 }
 
+// PolicyOf returns a policy as the REST interface has it.
+func PolicyOf(p *v1alpha1.ScalingPolicy) api.ServicePolicy {
+	shown := wire.ServicePolicy{Namespace: p.Namespace, Service: p.Spec.Service, Settings: cluster.ServiceSettings(p), Components: policyspec.ByName(p.Spec.Components)}
+	return api.ServicePolicy{ServicePolicy: shown, Version: p.ResourceVersion}
+}
+
 func none(key cluster.ServiceKey) api.ServicePolicy {
 	return api.ServicePolicy{ServicePolicy: wire.ServicePolicy{Namespace: key.Namespace, Service: key.Service, Components: map[string]wire.Settings{}}}
 }
@@ -236,24 +199,17 @@ func none(key cluster.ServiceKey) api.ServicePolicy {
 // Policy implements [api.Services].
 func (s *Services) Policy(ctx context.Context, namespace, service string) (api.ServicePolicy, error) {
 	key := cluster.ServiceKey{Namespace: namespace, Service: service}
-	policies, err := s.readPolicies(ctx)
+	set, err := s.read(ctx, every)
 	if err != nil {
 		return api.ServicePolicy{}, err
 	}
-	if p := policies[key]; p != nil {
+	if p := set.Effective[key]; p != nil {
 		return PolicyOf(p), nil
 	}
-	s.mu.Lock()
-	problem := s.problems[key]
-	s.mu.Unlock()
-	if problem != nil {
-		return api.ServicePolicy{}, problem
-	}
-	components, err := s.workloads(ctx, every)
-	if err != nil {
+	if err := cmp.Or(set.Unreadable(key), set.Unread(namespace)); err != nil {
 		return api.ServicePolicy{}, err
 	}
-	if !slices.ContainsFunc(components, func(c *cluster.Component) bool {
+	if !slices.ContainsFunc(set.Components, func(c *cluster.Component) bool {
 		return c.ID.Namespace == namespace && c.ID.Service == service
 	}) {
 		return api.ServicePolicy{}, schemas.Errorf(schemas.CodeNotFound, "service %q: there is none in namespace %q", service, namespace)
@@ -265,11 +221,7 @@ func (s *Services) Policy(ctx context.Context, namespace, service string) (api.S
 // server first looks at all of them without changing any, and what was changed when
 // one is refused after all is changed back.
 func (s *Services) Replace(ctx context.Context, wanted []api.ServicePolicy) error {
-	policies, err := s.readPolicies(ctx)
-	if err != nil {
-		return err
-	}
-	components, err := s.workloads(ctx, every)
+	set, err := s.read(ctx, every)
 	if err != nil {
 		return err
 	}
@@ -281,15 +233,15 @@ func (s *Services) Replace(ctx context.Context, wanted []api.ServicePolicy) erro
 	for i := range wanted {
 		w := &wanted[i]
 		key := cluster.ServiceKey{Namespace: w.Namespace, Service: w.Service}
-		from := policies[key]
+		from := set.Effective[key]
 		if from == nil {
 			from = &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: cluster.PolicyName(key.Service) + s.client.PolicySuffix}}
 		}
 		if from.ResourceVersion != w.Version {
 			return schemas.Errorf(schemas.CodeConflict, "policy of service %s has changed", w.Service)
 		}
-		spec := SpecOf(w, from.Spec)
-		if err := holds(key, spec, components); err != nil {
+		spec := v1alpha1.ScalingPolicySpec{Service: w.Service, Settings: w.Settings, Components: policyspec.List(w.Components, from.Spec.Components)}
+		if err := holds(key, spec, set); err != nil {
 			return err
 		}
 		changes = append(changes, change{from, spec})
@@ -312,9 +264,7 @@ func (s *Services) Replace(ctx context.Context, wanted []api.ServicePolicy) erro
 			}
 		}
 	}
-	s.mu.Lock()
-	s.policies = nil
-	s.mu.Unlock()
+	s.policies.Store(nil)
 	return nil
 }
 
@@ -333,13 +283,14 @@ func (s *Services) undo(ctx context.Context, changed *v1alpha1.ScalingPolicy, sp
 
 // holds reports the first component of a service for which the outcome of a spec
 // breaks a rule.
-func holds(key cluster.ServiceKey, spec v1alpha1.ScalingPolicySpec, components []*cluster.Component) error {
-	one := cluster.Policies{key: {ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: cluster.PolicyName(key.Service)}, Spec: spec}}
-	for _, c := range components {
-		if c.ID.Namespace != key.Namespace || c.ID.Service != key.Service {
+func holds(key cluster.ServiceKey, spec v1alpha1.ScalingPolicySpec, set *workloads.Set) error {
+	one := *set.Policies
+	one.Effective = cluster.Policies{key: {ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: cluster.PolicyName(key.Service)}, Spec: spec}}
+	for _, c := range set.Components {
+		if workloads.GroupOf(c.ID) != key {
 			continue
 		}
-		if _, err := one.Policy(c); err != nil {
+		if err := one.Resolve(c).Problem; err != nil {
 			return err
 		}
 	}
@@ -349,15 +300,12 @@ func holds(key cluster.ServiceKey, spec v1alpha1.ScalingPolicySpec, components [
 // Discover implements [api.Services]: it reads the workloads now, and makes a policy
 // without settings for each service that has none.
 func (s *Services) Discover(ctx context.Context) error {
-	components, err := s.workloads(ctx, 0)
+	set, err := s.read(ctx, 0)
 	if err != nil {
 		return err
 	}
-	policies, err := s.readPolicies(ctx)
-	if err != nil {
-		return err
-	}
-	_, err = s.client.EnsurePolicies(ctx, policies, components)
+	s.policies.Store(nil)
+	_, err = s.client.EnsurePolicies(ctx, maps.Clone(set.Effective), set.WithoutPolicy())
 	return err
 }
 
