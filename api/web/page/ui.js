@@ -74,7 +74,7 @@ export function Loaded({query, what, rows, children}) {
 // Dialog asks for something and keeps the focus until it has an answer. Escape
 // and the cancel button close it. Where what was asked has been overtaken (412),
 // it can only be closed.
-export function Dialog({title, confirm, busy, error, wide, disabled, onConfirm, onCancel, children}) {
+export function Dialog({title, confirm, busy, error, wide, disabled, onConfirm, onCancel, onBack, children}) {
   const overtaken = error?.status === 412;
   const element = useRef();
   const id = useId();
@@ -89,6 +89,7 @@ export function Dialog({title, confirm, busy, error, wide, disabled, onConfirm, 
     ${error && html`<p class="dialog-error" role="alert">${error.message}</p>`}
     <div class="dialog-actions">
       <button type="button" onClick=${onCancel} disabled=${busy}>${overtaken ? 'Close' : 'Cancel'}</button>
+      ${onBack && html`<button type="button" onClick=${onBack} disabled=${busy}>Back</button>`}
       ${!overtaken && html`<button type="button" class="primary" onClick=${onConfirm} disabled=${busy || disabled}>${busy ? 'Working…' : confirm}</button>`}
     </div>
   </dialog>`;

@@ -5,19 +5,29 @@ import * as client from '../client.js';
 import * as format from '../format.js';
 import {useWrite, useQuery, useServer} from '../data.js';
 import {Badge, Dialog, Empty, Fact, Heading, Loaded, Missing, Progress, Time, toast} from '../ui.js';
-import {Obstacles, Plan, Totals, added} from './plan.js';
+import {Causes, Plan, Totals, Verdict, added} from './plan.js';
 
 const phases = {
   Scheduled: ['quiet', 'Scheduled'], RampingUp: ['busy', 'Ramping up'], Active: ['good', 'Active'],
   RampingDown: ['busy', 'Ramping down'], Ended: ['quiet', 'Ended'], Invalid: ['bad', 'Invalid'],
 };
 
+const running = status => status.phase === 'RampingUp' || status.phase === 'Active';
+
+// Phase looks good only if nothing is known to be wrong.
 function Phase({status}) {
   const [look, name] = phases[status.phase] ?? ['quiet', 'Not checked yet'];
-  return html`<${Badge} look=${look}>${name}<//>`;
+  const troubled = status.total?.blocked > 0 || !status.total?.workloads || status.warnings;
+  return html`<${Badge} look=${running(status) && troubled ? 'warn' : look}>${name}<//>`;
 }
 
-const running = status => status.phase === 'RampingUp' || status.phase === 'Active';
+// progress says how far an event is, without repeating its verdict.
+function progress(status) {
+  const t = status.total;
+  if (!status.verdict) return format.capital(status.message);
+  if (running(status)) return `${t.ready} of ${t.planned} planned pods are Ready. ${t.held ?? 0} of ${format.count(t.workloads, 'workload')} ${t.workloads === 1 ? 'is' : 'are'} held.`;
+  return status.phase === 'Scheduled' ? 'The check is repeated until the event is over.' : status.message;
+}
 
 function Pods({status, name}) {
   const t = status.total;
@@ -40,7 +50,8 @@ export function Events() {
       : html`<div class="card flush"><table class="list events">
         <thead><tr><th scope="col">Event</th><th scope="col">Phase</th><th scope="col">Start</th><th scope="col">Size</th><th scope="col">Pods</th><th scope="col">Workloads</th></tr></thead>
         <tbody>${order(events).map(({namespace, name, status}) => html`<tr key=${`${namespace}/${name}`}>
-          <th scope="row"><a href=${`#/events/${client.segments(namespace, name)}`}>${name}</a><span class="sub">${namespace}</span></th>
+          <th scope="row"><a href=${`#/events/${client.segments(namespace, name)}`}>${name}</a><span class="sub">${namespace}</span>
+            ${(status.phase === 'Invalid' ? [format.capital(status.message)] : status.warnings)?.map(text => html`<span class="event-warning" key=${text}>Warning: ${text}</span>`)}</th>
           <td data-label="Phase"><${Phase} status=${status} /></td>
           <td data-label="Start"><${Time} at=${status.start} /></td>
           <td data-label="Size">${status.amount ?? format.unknown}</td>
@@ -62,28 +73,37 @@ export function Event({namespace, name}) {
   return html`
     <${Heading} name=${name} actions=${status && html`<${Delete} namespace=${namespace} name=${name} path=${path} status=${status} />`}>${name} <span class="sub">${namespace}</span><//>
     <${Loaded} query=${query} what="The event" rows=${6}>${() => html`
-      <p class="lead"><${Phase} status=${status} /> ${format.capital(status.message)}</p>
+      <p class="lead"><${Phase} status=${status} /> ${progress(status)}</p>
+      <${Verdict} status=${status} />
       ${status.total && html`
         <${Totals} status=${status} ready=${running(status)} />
         <dl class="facts card"><${Fact} name="Size">${status.amount}<//><${Fact} name="Floors rise from"><${Time} at=${status.rampStart} /><//>
           <${Fact} name="Start"><${Time} at=${status.start} /><//><${Fact} name="End"><${Time} at=${status.end} /><//></dl>
-        ${status.total.blocked > 0 && html`<section class="card" aria-labelledby="obstacles"><h2 id="obstacles">Workloads that cannot get their pods</h2><${Obstacles} status=${status} /></section>`}
+        ${status.causes && html`<section class="card" aria-labelledby="obstacles"><h2 id="obstacles">Obstacles</h2><${Causes} status=${status} /></section>`}
         ${status.workloads && html`<${Workloads} status=${status} />`}`}`}<//>`;
 }
 
+// fewWorkloads is the number of rows before the reader asks for all.
+const fewWorkloads = 20;
+
 function Workloads({status}) {
+  const [all, showAll] = useState(false);
+  const sorted = status.workloads.toSorted((a, b) => Boolean(b.obstacles) - Boolean(a.obstacles));
+  const shown = all ? sorted : sorted.slice(0, fewWorkloads);
   const columns = [
-    [status.phase === 'Scheduled' ? 'Pods now' : 'Pods before', w => w.before], ['Pods wanted', w => w.asked], ['Pods planned', w => w.planned],
+    [status.phase === 'Scheduled' ? 'Pods now' : 'Pods before', w => w.before], ['Pods wanted', w => w.asked], ['Floor', w => w.floor ?? 'none'],
+    running(status) ? ['minReplicas now', w => w.minReplicas ?? format.unknown] : ['Pods planned', w => w.planned],
     running(status) && ['Pods Ready', w => w.ready], ['Added requests', added],
     status.total.observedTimes && ['Peak load', w => (w.observedTimes ? `${w.observedTimes.toFixed(1)} times the forecast` : format.unknown)],
   ].filter(Boolean);
   return html`<div class="card flush"><table class="list">
     <thead><tr><th scope="col">Workload</th>${columns.map(([label]) => html`<th scope="col" class="right" key=${label}>${label}</th>`)}</tr></thead>
-    <tbody>${status.workloads.map(w => html`<tr key=${`${w.namespace}/${w.service}/${w.component}`}>
+    <tbody>${shown.map(w => html`<tr key=${`${w.namespace}/${w.service}/${w.component}`}>
       <th scope="row"><a href=${`#/components/${client.segments(w.namespace, w.service, w.component)}`}>${w.service}/${w.component}</a>${' '}
-        ${w.obstacles && html`<${Badge} look="warn">Blocked<//>`}<span class="sub">${w.namespace}</span></th>
+        ${w.obstacles && html`<${Badge} look="warn">${[...new Set(w.obstacles.map(o => o.reason))].join(', ')}<//>`}<span class="sub">${w.namespace}</span></th>
       ${columns.map(([label, value]) => html`<td class="right num" data-label=${label} key=${label}>${value(w)}</td>`)}</tr>`)}</tbody>
-  </table></div>`;
+  </table></div>
+  ${shown.length < sorted.length && html`<button type="button" onClick=${() => showAll(true)}>Show all ${sorted.length} workloads</button>`}`;
 }
 
 function Delete({namespace, name, path, status}) {
