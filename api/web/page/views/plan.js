@@ -25,7 +25,7 @@ export function Totals({status, ready}) {
 export function Verdict({status}) {
   const t = status.total;
   return html`
-    ${status.verdict && html`<p class=${`note verdict ${t.blocked > 0 || t.workloads === 0 ? 'warn' : ''}`}><b>${status.verdict}</b>
+    ${status.verdict && status.phase !== 'Ended' && html`<p class=${`note verdict ${t.blocked > 0 || t.workloads === 0 ? 'warn' : ''}`}><b>${status.verdict}</b>
       ${status.unchecked && html`<span>Not checked: ${status.unchecked.join('; ')}.</span>`}</p>`}
     ${status.warnings?.map(text => html`<p class="note warn verdict" key=${text}>Warning: ${text}</p>`)}`;
 }

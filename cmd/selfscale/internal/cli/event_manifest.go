@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
+	openapierrors "k8s.io/kube-openapi/pkg/validation/errors"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 	"k8s.io/kube-openapi/pkg/validation/strfmt"
 	"k8s.io/kube-openapi/pkg/validation/validate"
@@ -57,6 +58,9 @@ func readEventManifest(file, name string) (*eventManifest, error) {
 		return nil, err
 	}
 	problems := validate.NewSchemaValidator(schema, nil, "", strfmt.Default).Validate(object).Errors
+	for i, p := range problems {
+		problems[i] = withoutPattern(p, schema)
+	}
 	if len(problems) > 0 {
 		return nil, refusal(problems)
 	}
@@ -91,6 +95,17 @@ func decodeStrictly(written []byte, kept map[string]any) (*eventManifest, error)
 	return &manifest, nil
 }
 
+// withoutPattern puts the description of a field, which has examples, in place of its regular expression.
+func withoutPattern(problem error, schema *spec.Schema) error {
+	var invalid *openapierrors.Validation
+	if !errors.As(problem, &invalid) || invalid.Code() != openapierrors.PatternFailCode {
+		return problem
+	}
+	described := schema.Properties["spec"].Properties[strings.TrimPrefix(invalid.Name, "spec.")]
+	sentence, _, _ := strings.Cut(described.Description, ". ")
+	return fmt.Errorf("%s cannot be %.40q (%s)", invalid.Name, invalid.Value, strings.TrimSuffix(sentence, "."))
+}
+
 // refusal names the first few of some problems.
 func refusal(problems []error) error {
 	const most = 3
@@ -103,7 +118,7 @@ func refusal(problems []error) error {
 	if len(texts) > most {
 		texts = append(texts[:most], fmt.Sprintf("and %d more", len(texts)-most))
 	}
-	return fmt.Errorf("the API server would refuse this ScalingEvent: %s (kubectl explain scalingevent.spec describes the fields)", strings.Join(texts, "; "))
+	return fmt.Errorf("the API server would refuse this ScalingEvent: %s; kubectl explain scalingevent.spec describes the fields", strings.Join(texts, "; "))
 }
 
 // dropNulls removes the fields that have no value, as the API server does.
