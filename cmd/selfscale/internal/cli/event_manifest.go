@@ -32,9 +32,9 @@ import (
 // eventManifest is a ScalingEvent in a file.
 type eventManifest struct {
 	metav1.TypeMeta
-	Metadata metav1.ObjectMeta `json:"metadata"`
-	Spec     schemas.EventSpec `json:"spec"`
-	Status   json.RawMessage   `json:"status"` // of an export; the API server drops it
+	Metadata metav1.ObjectMeta   `json:"metadata"`
+	Spec     schemas.EventSpec   `json:"spec"`
+	Status   schemas.EventStatus `json:"status"` // of an export; the API server checks its field names, and drops it
 }
 
 // largestManifest is the size of the largest request that the API server reads.

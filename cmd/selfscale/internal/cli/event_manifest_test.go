@@ -49,6 +49,7 @@ func TestAManifestIsRefusedForWhatTheAPIServerRefuses(t *testing.T) {
 		{"times: 2.5", "times: 2\n  namespaces: [" + strings.Repeat("a,", 201) + "]", "at most 200 items"},
 		{"T20:00", "T8:00", "such as 2026-11-27T20:00"},
 		{"T20:00", "T20:00:00Z", "contradicts timeZone"},
+		{"times: 2.5", "times: 2\nstatus: {state: Active}", `unknown field "status.state"`},
 		{"v1alpha1", "v1", "apiVersion: self-scaling.github.io/v1alpha1"},
 		{"name: sale", "name: Sale", "metadata.name"},
 		{"name: sale, ", "", "metadata.name"},
