@@ -82,7 +82,7 @@ func (s *Server) roster(ctx context.Context) *roster {
 			d := &newest[0]
 			f.decided = d
 			f.lost = floorLost(&c.Component, d)
-			f.raised = d.Applied && !f.lost && d.Present(&c.Component, now) > c.Policy.MinReplicas
+			f.raised = d.Written(&c.Component, now) && !f.lost && d.Present(&c.Component, now) > c.Policy.MinReplicas
 			f.attention = f.attention || d.Reason.WantsAttention() || d.Short || d.BudgetLimited
 			f.rise = d.RiseAfter(now)
 		}

@@ -1,11 +1,13 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	floors "github.com/self-scaling/self-scaling/internal/floor"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -123,6 +125,8 @@ type State struct {
 	Shortage *schemas.Shortage
 	// Budget says that the budget limits the floors, and what a larger one would buy. It is otherwise empty.
 	Budget string
+	// Cut says that a limit keeps the floor below what the component needs. It is otherwise empty.
+	Cut string
 	// Unapplied says that the autoscaler is below the floor of the newest decision, and why. It is otherwise
 	// empty.
 	Unapplied string
@@ -180,6 +184,7 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 		s.Message = "no run has computed a floor since " + decision.Time.UTC().Format(time.RFC3339) + ", and that floor has expired, so your own minReplicas applies"
 	default:
 		s.Shortage, s.Budget = decision.Shortage, decision.BudgetWarning()
+		s.Cut = cmp.Or(sizing.Cut(decision.Clamps, decision.MinReplicas), sizing.Capped(decision.Message, decision.FloorAt(now)))
 	}
 	if c.Event != "" && c.Floor != nil && c.scaled() {
 		s.Asked, s.Message = c.Floor, fmt.Sprintf("the ScalingEvent %s has set the floor to %d; without it: %s", c.Event, *c.Floor, s.Message)

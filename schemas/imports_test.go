@@ -64,7 +64,7 @@ var ours = map[string][]string{
 
 	"autoscaler":                   {"schemas", "autoscaler/...", "forecast/pretrained", "store/models"},
 	"autoscaler/framework":         {"schemas"},
-	"autoscaler/framework/runtime": {"schemas", "autoscaler/framework", "autoscaler/internal/incident", "autoscaler/replicas"},
+	"autoscaler/framework/runtime": {"schemas", "internal/sizing", "autoscaler/framework", "autoscaler/internal/incident", "autoscaler/replicas"},
 	"autoscaler/plugins":           {"schemas", "autoscaler/framework/...", "autoscaler/replicas", "autoscaler/plugins/...", "forecast/..."},
 	"autoscaler/replicas":          {"schemas", "internal/sizing"}, // arithmetic only
 	"autoscaler/sim":               {"schemas", "internal/startup", "autoscaler/framework", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa"},
@@ -97,7 +97,7 @@ var ours = map[string][]string{
 	"jobs/inference": {"schemas", "internal/learned", "internal/minute", "store/...", "jobs", "autoscaler/balance", "autoscaler/framework/...", "autoscaler/tuning"},
 
 	// The loop, over interfaces: no client of a cluster.
-	"controller":              {"schemas", "internal/learned", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
+	"controller":              {"schemas", "internal/sizing", "internal/learned", "internal/floor", "workflows", "workflows/record", "store/artifact", "store/daily", "store/forecasts", "store/models", "store/samples", "controller/schedule", "controller/accuracy", "jobs", "jobs/review", "autoscaler/balance", "autoscaler/live", "autoscaler/tuning"},
 	"controller/schedule":     {"schemas"},                                                       // arithmetic only
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// When a workload has earned the mode Auto.
@@ -129,8 +129,8 @@ var ours = map[string][]string{
 	"api/access":         {"schemas", "api/access"},
 	"api/delegate":       {"schemas", "workflows", "api/wire", "api/access"}, // what the API leaves to the controller
 	"api/rollback":       {"store/artifact", "store/models", "api/wire"},
-	"api/view":           {"schemas", "internal/learned", "internal/floor", "schemas/columnar", "store/...", "api/wire", "autoscaler/balance", "autoscaler/replicas", "autoscaler/replay"}, // what steps left in the store
-	"api/wire":           {"schemas", "workflows"},                                                                                                                                         // the shapes, for whoever calls the API
+	"api/view":           {"schemas", "internal/sizing", "internal/learned", "internal/floor", "schemas/columnar", "store/...", "api/wire", "autoscaler/balance", "autoscaler/replicas", "autoscaler/replay"}, // what steps left in the store
+	"api/wire":           {"schemas", "workflows"},                                                                                                                                                            // the shapes, for whoever calls the API
 
 	// Mains, and what needs more than one package, choose implementations;
 	// nothing imports them.

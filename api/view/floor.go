@@ -9,6 +9,7 @@ import (
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/internal/floor"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -33,6 +34,7 @@ func (n *Newest) Present(c *wire.Component, now time.Time) int32 {
 // Why explains [Newest.Present] in a sentence. The decision is the whole one.
 func (n *Newest) Why(c *wire.Component, d *wire.Decision, now time.Time) string {
 	floor, asked := n.Present(c, now), n.Asked(c, now)
+	cut := cmp.Or(sizing.Cut(clampsOf(d), floor), sizing.Capped(d.Message, floor))
 	switch {
 	case c.ScalingEvent != "" && c.Policy.Mode == schemas.Auto:
 		return "The ScalingEvent " + c.ScalingEvent + " has set this floor."
@@ -46,6 +48,8 @@ func (n *Newest) Why(c *wire.Component, d *wire.Decision, now time.Time) string 
 		return fmt.Sprintf("self-scaling has computed a floor of %s, but the autoscaler has a minReplicas of %d.", replicas.Count(asked, "replica"), floor)
 	case floor > n.FloorAt(now):
 		return "This is a real-time floor: " + c.LiveFloor.Message + "."
+	case cut != "" && (floor <= n.Own || n.Reason == schemas.NoRoom):
+		return "The workload " + cut + "."
 	case floor <= n.Own:
 		return "Your own minReplicas is enough for the load that is expected now."
 	case floor != d.MinReplicas:
@@ -66,6 +70,19 @@ func (n *Newest) Why(c *wire.Component, d *wire.Decision, now time.Time) string 
 	m := slices.MaxFunc(d.Demands, func(a, b wire.Demand) int { return cmp.Compare(a.Replicas, b.Replicas) })
 	return fmt.Sprintf("The forecast expects a %s %s of %s around %s, and each pod should handle at most %s.", m.Statistic,
 		replicas.Name((*schemas.Demand)(&m)), replicas.Quantity(m.Resource, m.Usage), clockOf(m.Bucket), replicas.Quantity(m.Resource, m.Request*m.Utilization))
+}
+
+func clampsOf(d *wire.Decision) []schemas.Clamp {
+	out := make([]schemas.Clamp, len(d.Clamps))
+	for i, c := range d.Clamps {
+		out[i] = schemas.Clamp(c)
+	}
+	return out
+}
+
+// Written reports whether the floor of the decision has reached the autoscaler, in its run or later.
+func (n *Newest) Written(c *wire.Component, now time.Time) bool {
+	return n.Applied || n.pending && c.AutoscalerMin != nil && *c.AutoscalerMin >= n.FloorAt(now)
 }
 
 func clockOf(t time.Time) string { return t.UTC().Format("15:04 UTC") }

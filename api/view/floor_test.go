@@ -39,6 +39,26 @@ func TestOneFloorAndWhy(t *testing.T) {
 	}
 }
 
+func TestAFloorThatWasCutNeverSaysThatNoneIsNeeded(t *testing.T) {
+	now, has := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), int32(2)
+	for want, d := range map[string]wire.Decision{
+		"The workload needs 7 replicas, but its floor is limited to 2, because the ceiling is reached.": {
+			Reason: schemas.NoRoom, Clamps: []wire.Clamp{{Before: 7, After: 5, Message: "of the budget"}, {Before: 5, After: 2, Message: "the ceiling is reached"}}},
+		"The workload needs 5 replicas, but its floor is limited to 2, because of the budget.": {
+			Reason: schemas.OverBudget, Clamps: []wire.Clamp{{Before: 5, After: 2, Message: "of the budget"}}},
+		"The workload may need more, but its floor is limited to 2 until the next run, because the ceiling is reached.": {
+			Reason: schemas.FloorKept, Message: "it is quiet; until the next run, floors stay at or below 2, because the ceiling is reached; more"},
+		"Your own minReplicas is enough for the load that is expected now.": {
+			Reason: schemas.FloorKept, Message: "it is quiet; until the next run, floors stay at or below 20, because the ceiling is reached",
+			Clamps: []wire.Clamp{{Before: 1, After: 2}}},
+	} {
+		n := view.Newest{Floor: 2, Own: 2, Reason: d.Reason, Expires: now.Add(time.Hour)}
+		if why := n.Why(&wire.Component{Policy: wire.Policy{Mode: schemas.Auto}, AutoscalerMin: &has}, &d, now); why != want {
+			t.Errorf("the reason is %q, want %q", why, want)
+		}
+	}
+}
+
 func TestAFloorOnItsWayUpSaysWhy(t *testing.T) {
 	now, has := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), int32(3)
 	n := view.Newest{Floor: 10, Own: 2, Reason: schemas.FloorRaised, Expires: now.Add(time.Hour)}

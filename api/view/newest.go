@@ -18,6 +18,7 @@ type Newest struct {
 	Floor, Own int32
 	Moves      schemas.Moves
 	Applied    bool
+	pending    bool
 	// Short says that the forecast of the next day needs more than maxReplicas.
 	Short bool
 	// BudgetLimited says that the budget limits the floors.

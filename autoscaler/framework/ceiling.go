@@ -13,3 +13,12 @@ type Ceiling interface {
 	// it reserves that room.
 	Grant(floor int32, take bool) (granted int32, reason string)
 }
+
+// FairCeiling is a [Ceiling] that hears all components before it grants anything, so that no share depends on their
+// order.
+type FairCeiling interface {
+	Ceiling
+	// Ask states the floors that a component in mode Auto wants: the present one, the highest planned one, and the
+	// highest one that real-time floors may reach. The framework calls it in place of Keep.
+	Ask(present, planned, highest int32)
+}

@@ -2,44 +2,90 @@ package defaults_test
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/self-scaling/self-scaling/internal/defaults"
 )
 
-func TestRoomMovesToAnotherWorkloadOneRunAfterItWasGivenUp(t *testing.T) {
-	entries := parse(t, "[{maxAddedCores: 5}]")
-	floors := [2]int32{2, 12}
-	for _, want := range [][2]int32{{2, 4}, {10, 4}} {
-		var ceilings defaults.Ceilings
-		urgent, other := ceilings.Join(entries, 2, .5), ceilings.Join(entries, 2, .5)
-		urgent.Hold(floors[0])
-		other.Hold(floors[1])
-		floors[0], _ = urgent.Grant(10, true)
-		floors[1], _ = other.Grant(12, true)
-		if floors != want {
-			t.Fatalf("the floors are %v, want %v", floors, want)
+// workload is one under a ceiling, with a minReplicas of 2. It asks for a present floor, and for real-time floors up
+// to the highest one.
+type workload struct {
+	cores                 float64
+	has, present, highest int32
+}
+
+// run shares a ceiling out, and gives each workload the highest floor that it is granted.
+func run(entries defaults.List, all []workload) (floors []int32, shadow *defaults.Member) {
+	var ceilings defaults.Ceilings
+	shadow = ceilings.Join(entries, 2, 1)
+	var members []*defaults.Member
+	for _, w := range all {
+		m := ceilings.Join(entries, 2, w.cores)
+		m.Hold(w.has)
+		m.Ask(w.present, w.present, max(w.present, w.highest))
+		members = append(members, m)
+	}
+	for i, m := range members {
+		all[i].has, _ = m.Grant(max(all[i].present, all[i].highest), true)
+		floors = append(floors, all[i].has)
+	}
+	return floors, shadow
+}
+
+func TestACeilingIsSharedFairly(t *testing.T) {
+	for _, tt := range []struct {
+		name, cores string
+		all         []workload
+		want        [][]int32 // in each run
+	}{
+		{"equal workloads", "6", []workload{{1, 2, 6, 0}, {1, 2, 6, 0}, {1, 2, 6, 0}}, [][]int32{{4, 4, 4}, {4, 4, 4}}},
+		{"an odd pod stays where it is", "7", []workload{{1, 4, 6, 0}, {1, 4, 6, 0}, {1, 5, 6, 0}}, [][]int32{{4, 4, 5}, {4, 4, 5}}},
+		{"a small floor is whole", "9", []workload{{1, 2, 50, 0}, {1, 2, 20, 0}, {1, 2, 3, 0}}, [][]int32{{6, 6, 3}}},
+		{"shares are in cores", "8", []workload{{2, 2, 20, 0}, {.5, 2, 20, 0}}, [][]int32{{4, 10}}},
+		{"present floors come before reserves", "10", []workload{{1, 2, 2, 30}, {1, 2, 10, 0}, {1, 2, 2, 30}}, [][]int32{{3, 10, 3}}},
+		{"room moves one run after it was given up", "8", []workload{{1, 2, 10, 0}, {1, 8, 10, 0}, {1, 2, 10, 0}}, [][]int32{{3, 5, 3}, {5, 5, 4}, {5, 5, 4}}},
+		{"a lower ceiling holds at once", "6", []workload{{1, 7, 7, 0}, {1, 7, 7, 0}}, [][]int32{{5, 5}}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			for i, want := range tt.want {
+				if got, _ := run(parse(t, "[{maxAddedCores: "+tt.cores+"}]"), tt.all); !slices.Equal(got, want) {
+					t.Fatalf("in run %d, the floors are %v, want %v", i, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestAHundredEqualWorkloadsDifferByAtMostOnePod(t *testing.T) {
+	floors, _ := run(parse(t, "[{maxAddedCores: 15}]"), slices.Repeat([]workload{{.1, 2, 5, 0}}, 100))
+	slices.Sort(floors)
+	if want := slices.Concat(slices.Repeat([]int32{3}, 50), slices.Repeat([]int32{4}, 50)); !slices.Equal(floors, want) {
+		t.Errorf("the floors are %v, want 50 of 3 and 50 of 4", floors)
+	}
+}
+
+func TestAShadowGetsItsShareBesideThePresentFloors(t *testing.T) {
+	for present, want := range map[int32]int32{2: 10, 3: 9, 30: 6} {
+		_, shadow := run(parse(t, "[{maxAddedCores: 8}]"), []workload{{1, 10, present, 30}})
+		if got, _ := shadow.Grant(30, false); got != want {
+			t.Errorf("beside a floor of %d, the workload in Shadow gets %d, want %d", present, got, want)
 		}
 	}
 }
 
-func TestFloorsThatStayComeFirstAndStillObeyALowerCeiling(t *testing.T) {
-	for cores, want := range map[string][3]int32{"12": {2, 5, 5}, "7": {0, 5, 2}} {
-		var ceilings defaults.Ceilings
-		entries := parse(t, "[{maxAddedCores: "+cores+"}]")
-		members := [3]*defaults.Member{ceilings.Join(entries, 0, 1), ceilings.Join(entries, 0, 1), ceilings.Join(entries, 0, 1)}
-		for _, m := range members[1:] {
-			m.Hold(5)
-			m.Keep(5)
-		}
-		var got [3]int32
-		for i, m := range members {
-			got[i], _ = m.Grant(5, true)
-		}
-		if got != want {
-			t.Errorf("under %s cores, the floors are %v, want %v", cores, got, want)
-		}
+func TestRoomThatNobodyHasAskedForIsGrantedOnce(t *testing.T) {
+	var ceilings defaults.Ceilings
+	entries := parse(t, "[{maxAddedCores: 5}]")
+	first, second := ceilings.Join(entries, 0, 1), ceilings.Join(entries, 0, 1)
+	first.Hold(3)
+	first.Keep(0)
+	if floor, _ := second.Grant(2, true); floor != 2 {
+		t.Errorf("the second floor is %d, want 2", floor)
+	}
+	if floor, _ := first.Grant(9, true); floor != 3 {
+		t.Errorf("the first floor is %d, want 3", floor)
 	}
 }
 
@@ -85,9 +131,13 @@ func TestNoOrderAndNoFailureOfWritesExceedsACeiling(t *testing.T) {
 			for i := range n {
 				members[i] = ceilings.Join(entries, base, sizes[i])
 				members[i].Hold(floors[i])
+				decided[i] = base + r.Int32N(10)
+				if r.IntN(8) > 0 { // otherwise a plugin raises the floor later
+					members[i].Ask(r.Int32N(decided[i]), decided[i], decided[i]+r.Int32N(2))
+				}
 			}
 			for _, i := range r.Perm(n) {
-				decided[i], _ = members[i].Grant(base+r.Int32N(10), true)
+				decided[i], _ = members[i].Grant(decided[i], true)
 			}
 			for _, i := range r.Perm(n)[:n-r.IntN(4)] { // the others fail
 				floors[i] = decided[i]

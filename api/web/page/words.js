@@ -185,15 +185,16 @@ export function explain(d, zone, mode, live) {
     kind: 'outcome', title: reason(d.reason).title, replicas: d.minReplicas,
     text: outcome(d, at, mode),
   });
-  if (d.live && mode !== 'Off') steps.push(liveStep(d.live, live));
+  if (d.live && mode !== 'Off') steps.push(liveStep(d.live, live, d.policy?.minReplicas));
   return steps;
 }
 
 // liveStep explains the terms of live floors and, if it is known, the present one.
-function liveStep(terms, live) {
+function liveStep(terms, live, own) {
   let text = `Each minute, the controller also computes a floor of up to ${count(terms.maxReplicas, 'replica')} from the latest usage. The higher of the two floors applies.`
     + ` It adds each pod that lowers the risk of a bad minute by at least 1 in ${Math.round(terms.price).toLocaleString('en')}.`;
   if (live?.replicas) text += ` It is ${live.replicas} now: ${live.message}.`;
+  else if (live && terms.maxReplicas <= own) text += ' There is none now: it may not rise above your own minReplicas.';
   else if (live) text += ` There is none now: ${live.message ?? 'the latest usage needs no more than your own minReplicas'}.`;
   return {kind: 'live', title: 'Real-time floor', text, replicas: live?.replicas || undefined};
 }

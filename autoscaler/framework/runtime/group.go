@@ -3,23 +3,42 @@ package runtime
 import (
 	"fmt"
 
+	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // This file keeps the floors of a group of components below the Ceiling of their targets.
 
-// holdRoom reserves room for all floors that the previous decision still allows. One that is not on record as
-// applied may have been written all the same, or may still be.
+// holdRoom reserves room for all floors that the previous decision still allows, and asks for those of the new one. A
+// decision that is not on record as applied may have been written all the same, or may still be.
 func (r *Result) holdRoom() {
 	c, previous := r.Candidate, r.Candidate.Previous
-	if c.Target == nil || c.Target.Ceiling == nil || previous == nil || previous.Policy.Mode != schemas.Auto || !c.Now.Before(previous.Expires) {
+	if c.Target == nil || c.Target.Ceiling == nil {
 		return
 	}
-	c.Target.Ceiling.Hold(replicas.Top(previous))
-	if r.Decision.Policy.Mode == schemas.Auto {
-		c.Target.Ceiling.Keep(min(previous.MinReplicas, r.Decision.MinReplicas))
+	holds := previous != nil && previous.Policy.Mode == schemas.Auto && c.Now.Before(previous.Expires)
+	if holds {
+		c.Target.Ceiling.Hold(replicas.Top(previous))
 	}
+	d := r.Decision
+	if d.Policy.Mode != schemas.Auto || c.Target.Hindrance() != "" {
+		return
+	}
+	if fair, ok := c.Target.Ceiling.(framework.FairCeiling); ok {
+		room := c.Room() // a share beyond it would be lost to all
+		fair.Ask(min(d.MinReplicas, room), min(plannedTop(d), room), min(replicas.Top(d), room))
+	} else if holds {
+		c.Target.Ceiling.Keep(min(previous.MinReplicas, d.MinReplicas))
+	}
+}
+
+// plannedTop returns the highest floor of a decision without its live floors.
+func plannedTop(d *schemas.Decision) int32 {
+	planned := *d
+	planned.Live = nil
+	return replicas.Top(&planned)
 }
 
 // grant returns the part of a floor that fits.
@@ -48,11 +67,7 @@ func (r *Result) fitFloor() {
 
 // reserveMoves takes room for the planned floors of a decision. They come before the live floors of all workloads, which
 // may never be needed. Since they reach beyond the next run, that run finds the room for a rise free.
-func (r *Result) reserveMoves() {
-	planned := *r.Decision
-	planned.Live = nil
-	r.grant(replicas.Top(&planned))
-}
+func (r *Result) reserveMoves() { r.grant(plannedTop(r.Decision)) }
 
 // fitLaterFloors limits the planned and the live floors that may follow a decision.
 func (r *Result) fitLaterFloors() {
@@ -60,6 +75,6 @@ func (r *Result) fitLaterFloors() {
 	top := replicas.Top(d)
 	if granted, reason := r.grant(top); granted < top {
 		replicas.Cap(d, max(granted, d.MinReplicas))
-		d.Message += fmt.Sprintf("; until the next run, floors stay at or below %d, because %s", max(granted, d.MinReplicas), reason)
+		d.Message += fmt.Sprintf("%s%d, because %s", sizing.LaterLimit, max(granted, d.MinReplicas), reason)
 	}
 }

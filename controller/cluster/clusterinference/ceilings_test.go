@@ -1,6 +1,7 @@
 package clusterinference_test
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -18,7 +19,7 @@ import (
 
 // Both components have a minReplicas of 2 and pods of half a core. They ask for 14, and for live floors up to 18.
 func TestAllFloorsShareACeiling(t *testing.T) {
-	for cores, want := range map[string][2]int32{"0": {2, 2}, "7": {14, 4}, "15": {18, 16}} {
+	for cores, want := range map[string][2]int32{"0": {2, 2}, "7": {9, 9}, "15": {17, 17}} {
 		in := afterANight(t, withLiveFloors)
 		in.setDefaults("[{maxAddedCores: " + cores + "}]")
 		all := in.decided(1, "mode: Auto")
@@ -42,7 +43,36 @@ func TestTwoWorkloadsDoNotTakeTheRoomFromEachOtherInTurn(t *testing.T) {
 		if err := in.decide(now.Add(run * schemas.DefaultStep)); err != nil {
 			t.Fatal(err)
 		}
-		in.wantFloors(18, 2)
+		in.wantFloors(10, 10)
+	}
+}
+
+// evening is a source in which shop/api uses one core, and six from 20:00 to 22:00. shop/web always uses three.
+type evening struct{}
+
+func (evening) Samples(ctx context.Context, from, to time.Time, step time.Duration, add func(*schemas.Sample) error) error {
+	return steady{}.Samples(ctx, from, to, step, func(s *schemas.Sample) error {
+		switch hour := s.Start.Hour(); {
+		case s.Component.Component == "web":
+			s.CPU = &schemas.Usage{Mean: 3, Max: 3, Count: 15}
+		case hour != 20 && hour != 21:
+			s.CPU = &schemas.Usage{Mean: 1, Max: 1, Count: 15}
+		}
+		return add(s)
+	})
+}
+
+// In the morning, api reserves the whole ceiling for its real-time floors, and uses hardly any of it.
+func TestReservedCoresDoNotStarveAWorkloadInShadow(t *testing.T) {
+	in := afterANightOf(t, evening{}, withLiveFloors)
+	const policy = "components: [{name: api, mode: Auto}]"
+	want := in.decided(1, policy)[1].MinReplicas
+	in.setDefaults("[{promoteAfter: 7d, maxAddedCores: 8}]")
+	for minute := time.Duration(2); minute < 5; minute++ {
+		all := in.decided(minute, policy)
+		if api, web := &all[0], &all[1]; replicas.Top(api) != 18 || web.MinReplicas != want || want <= 2 {
+			t.Errorf("api reserves up to %d, and web gets %d instead of %d: %s", replicas.Top(api), web.MinReplicas, want, web.Message)
+		}
 	}
 }
 

@@ -21,6 +21,10 @@ import (
 // afterANight returns an installation in which both components have a choice. Six cores need 12 pods
 // at their capacity, and live floors may go up to 18.
 func afterANight(t *testing.T, floor schemas.Outcome) *installation {
+	return afterANightOf(t, steady{}, floor)
+}
+
+func afterANightOf(t *testing.T, usage schemas.UsageSource, floor schemas.Outcome) *installation {
 	in := install(t, "mode: Shadow")
 	for _, name := range []string{"api", "web"} {
 		in.server.Load("kubectl", strings.ReplaceAll(`apiVersion: autoscaling/v2
@@ -33,7 +37,7 @@ spec:
   metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 90}}}]
 `, "NAME", name))
 	}
-	in.measure(steady{})
+	in.measure(usage)
 	table := results.Table{Day: now.Truncate(24*time.Hour).AddDate(0, 0, -1)}
 	for _, d := range in.decided(0, "mode: Shadow") {
 		table.Of(d.Component).Choice = &schemas.Choice{Days: 7, Alone: schemas.Outcome{Hours: 2000}, Floor: floor, Best: floor}

@@ -171,6 +171,9 @@ func floorsReady(states []controller.State) metav1.Condition {
 	for i := range states {
 		s := &states[i]
 		managed = managed || s.Mode == schemas.Auto
+		if s.Mode == schemas.Auto && s.Cut != "" {
+			c.Message = "not every workload gets the floor that it needs: " + s.ID.Component + " " + s.Cut
+		}
 		reason, message := "", s.Message
 		switch {
 		case s.Mode == "":

@@ -39,6 +39,14 @@ func TestTheStatusSaysWhileTheBudgetLimitsFloors(t *testing.T) {
 	}
 }
 
+func TestTheStatusSaysWhatAFloorThatWasCutNeeds(t *testing.T) {
+	states := []controller.State{{Component: controller.Component{ID: id("web"), Mode: schemas.Auto}, Reason: schemas.NoRoom, Cut: "needs 5 replicas"}}
+	s := clusterstate.Status(&v1alpha1.ScalingPolicy{}, states, noon)
+	if c := meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionFloorsReady); !strings.Contains(c.Message, "web needs 5 replicas") || strings.Contains(c.Message, "needs none") {
+		t.Errorf("the condition says %q", c.Message)
+	}
+}
+
 func TestTheStatusHasTheLiveFloorOfAShadow(t *testing.T) {
 	live := schemas.LiveFloor{Replicas: 7, Message: "it rises"}
 	states := []controller.State{{Component: controller.Component{ID: id("web"), Mode: schemas.Shadow, Live: &live}, Asked: &live.Replicas}}

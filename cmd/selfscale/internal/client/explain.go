@@ -132,12 +132,18 @@ func floorState(x *wire.Component) string {
 		return fmt.Sprintf("%s, but mode %s does not write it to the autoscaler, which keeps your own minReplicas of %d.", is, x.Policy.Mode, *cmp.Or(x.AutoscalerMin, &own))
 	case x.FloorLost && x.AutoscalerMin != nil:
 		return is + ": something else has reset minReplicas in " + x.Autoscaler + "."
-	case x.ScalingEvent == "" && x.Decision.Reason.HasFloor() && !x.Decision.Applied:
+	case x.ScalingEvent == "" && x.Decision.Reason.HasFloor() && !written(x.Decision, floor):
 		return is + ": the newest decision was not written to the autoscaler."
 	case floor == own:
 		return is + ", which is your own minReplicas."
 	}
 	return fmt.Sprintf("%s, instead of your own minReplicas of %d.", is, own)
+}
+
+// written reports whether a decision has reached an autoscaler that has a floor, in its run or later.
+func written(d *wire.Decision, floor int32) bool {
+	planned := floor >= d.MinReplicas || slices.ContainsFunc(d.Moves, func(m wire.Move) bool { return m.MinReplicas == floor })
+	return d.Applied || d.Pending && planned
 }
 
 // nextFloors says how the floor may change until the next decision, and names the next scheduled floor.
@@ -153,7 +159,7 @@ func (e *explanation) nextFloors(x *wire.Component) {
 		}
 		e.say("", "The newest decision expires at %s, unless a run renews it.", stamp(d.Expires))
 		if x.LiveFloor != nil && d.Live != nil {
-			e.realTimeFloor(d.Live, x.LiveFloor)
+			e.realTimeFloor(d.Live, x.LiveFloor, x.Policy.MinReplicas)
 		}
 	}
 	if n := x.NextFloor; n != nil {
@@ -165,11 +171,15 @@ func (e *explanation) nextFloors(x *wire.Component) {
 	}
 }
 
-func (e *explanation) realTimeFloor(terms *wire.Live, now *wire.LiveFloor) {
+func (e *explanation) realTimeFloor(terms *wire.Live, now *wire.LiveFloor, own int32) {
 	e.say("", "Each minute, the controller also computes a real-time floor of up to %s from the latest usage, and the higher of the two floors applies. "+
 		"It adds a pod if that lowers the risk of a bad minute by at least 1 in %.0f.", replicaCount(terms.MaxReplicas), terms.Price)
 	if now.Replicas > 0 {
 		e.say("", "The real-time floor is %s: %s.", replicaCount(now.Replicas), now.Message)
+		return
+	}
+	if terms.MaxReplicas <= own {
+		e.say("", "There is no real-time floor now: it may not rise above your own minReplicas.")
 		return
 	}
 	e.say("", "There is no real-time floor now: %s.", cmp.Or(now.Message, "your own minReplicas is enough for the latest usage"))

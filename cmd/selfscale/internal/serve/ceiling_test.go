@@ -4,10 +4,12 @@ package serve
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
 	"github.com/self-scaling/self-scaling/internal/defaults"
@@ -15,7 +17,8 @@ import (
 )
 
 // The mixtures run alone for a week. One day under self-scaling follows, with the live floors of the first nightly
-// tuning. It has every rise and fall of a day, so further days would only cost time.
+// tuning. It has every rise and fall of a day, so further days would only cost time. The day runs without a ceiling, and
+// then under one of half the most cores that floors have added.
 func TestClosedLoopUnderOneCeiling(t *testing.T) {
 	if *whole {
 		t.Skip("the simulated cluster of selfscale serve has no defaults")
@@ -26,9 +29,6 @@ func TestClosedLoopUnderOneCeiling(t *testing.T) {
 	for seed := range all {
 		all[seed], _ = mixture(seed, recorded)
 	}
-	ceiling := 4 * request * float64(len(all)) // four pods each
-	entries, err := defaults.Parse(fmt.Sprintf("[{maxAddedCores: %g}]", ceiling))
-	check(t, err)
 	added := func(c *sim.Cluster) (cores float64) {
 		for i := range all {
 			floor, _, err := c.Bounds(all[i].Component)
@@ -37,6 +37,17 @@ func TestClosedLoopUnderOneCeiling(t *testing.T) {
 		}
 		return cores
 	}
+
+	free, peak := trial{days: 8, installed: installedAt}, 0.
+	free.change = func(c *sim.Cluster, _ int) {
+		if c != free.twins {
+			peak = max(peak, added(c))
+		}
+	}
+	free.run(t, all)
+	ceiling := math.Floor(peak / 2)
+	entries, err := defaults.Parse(fmt.Sprintf("[{maxAddedCores: %g}]", ceiling))
+	check(t, err)
 
 	x := trial{days: 8, installed: installedAt}
 	over, limited, live, moved, highest := 0, 0, 0, 0, 0.
@@ -84,4 +95,18 @@ func TestClosedLoopUnderOneCeiling(t *testing.T) {
 	if limited == 0 || highest < ceiling*3/4 || len(all) >= 50 && (live == 0 || moved == 0) {
 		t.Error("the ceiling was hardly put to the test")
 	}
+
+	var under, without, alone replay.Totals
+	for i := range all {
+		id := all[i].Component
+		cut, whole, twin := x.with[id].days(7, 8), free.with[id].days(7, 8), x.alone[id].days(7, 8)
+		under.Add(cut)
+		without.Add(whole)
+		alone.Add(twin)
+		if cut.UnderProvisionedMinutes > twin.UnderProvisionedMinutes {
+			t.Errorf("%s has %d bad minutes under the ceiling, %d without it, and %d under its HPA alone", id, cut.UnderProvisionedMinutes, whole.UnderProvisionedMinutes, twin.UnderProvisionedMinutes)
+		}
+	}
+	t.Logf("FIGURE bad minutes of a day: %d under the HPAs alone, %d without a ceiling (%+.1f %% replica-hours, a peak of %g added cores), and %d under half of that peak (%+.1f %%)",
+		alone.UnderProvisionedMinutes, without.UnderProvisionedMinutes, above(without, alone), peak, under.UnderProvisionedMinutes, above(under, alone))
 }
