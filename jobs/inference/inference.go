@@ -76,6 +76,13 @@ type ComponentMover interface {
 	MovesFloorOf(id schemas.ComponentID, decided, now time.Time) bool
 }
 
+// Witness is an optional interface for a Catalog that sees which floors the autoscalers have. The store has only
+// what a run knew when it published its decisions, and a floor may be written after that.
+type Witness interface {
+	// Written reports whether the floor of a decision has reached its autoscaler.
+	Written(d *schemas.Decision) bool
+}
+
 // Config configures the step.
 type Config struct {
 	// Framework returns the framework of a profile that a [Profiler] names, or of the
@@ -215,6 +222,7 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 	if err != nil {
 		return nil, fmt.Errorf("read the policies: %w", err)
 	}
+	noteLateWrites(catalog, previous)
 	night, err := tuning.NewestTable(ctx, env.Store, env.Now)
 	if err != nil {
 		if schemas.CodeOf(err) == schemas.CodeUnavailable {
@@ -283,6 +291,25 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 	}
 	p.each(func(s *runtime.Session, results []runtime.Result) { s.Permit(ctx, results) })
 	return p, interrupted(ctx)
+}
+
+// noteLateWrites marks the decisions as applied that were written after their run had published them.
+func noteLateWrites(catalog Catalog, decisions []schemas.Decision) {
+	witness, ok := catalog.(Witness)
+	if !ok {
+		return
+	}
+	for i := range decisions {
+		d := &decisions[i]
+		if d.Applied || d.Policy.Mode != schemas.Auto || !witness.Written(d) {
+			continue
+		}
+		if d.Pending { // a late write sets only the floor
+			d.Policy.TunedTarget, d.Policy.TunedWindow = 0, 0
+		}
+		d.Applied = true
+		d.Pending = false
+	}
 }
 
 // commit records the decisions. It returns false if a newer run was faster.

@@ -44,17 +44,24 @@ type Set struct {
 }
 
 // Supersedes reports whether a set is from newer data than another one or, with the
-// same data, for a later time.
+// same data, for a later time. A set that is late supersedes none, whatever its data.
 func (s *Set) Supersedes(other *Set) bool {
+	if s.lateFor(other) || other.lateFor(s) {
+		return other.lateFor(s)
+	}
 	if !s.DataUntil.Equal(other.DataUntil) {
 		return s.DataUntil.After(other.DataUntil)
 	}
 	return s.Now.Truncate(time.Second).After(other.Now.Truncate(time.Second)) // manifests have whole seconds
 }
 
+// lateFor reports whether a set is for a time that has passed by that of another one. A run that has waited for
+// that long may have collected newer data, but its floors are planned for the past, and expire sooner.
+func (s *Set) lateFor(other *Set) bool { return other.Now.Sub(s.Now) >= schemas.DefaultStep }
+
 // Write publishes a set whose decisions are not applied. It makes the set the current
-// one, unless the current one is from newer data. The set is then stored only under
-// its run, and the outcome is [artifact.Superseded].
+// one, unless the current one is from newer data or for a much later time. The set is then
+// stored only under its run, and the outcome is [artifact.Superseded].
 func Write(ctx context.Context, store *artifact.Store, version string, s Set, inputs []artifact.Input) (artifact.Head, artifact.Outcome, error) {
 	w := NewWriter(store, version, s)
 	w.newFile = columnar.NewForecastsWriter
@@ -75,7 +82,25 @@ func publish(ctx context.Context, store *artifact.Store, m artifact.Manifest) (a
 	if err != nil && !errors.Is(err, artifact.ErrConflict) {
 		return artifact.Head{}, 0, err
 	}
-	return store.Advance(ctx, schemas.ForecastsHead, m.Run, func(*artifact.Head) (artifact.Manifest, error) { return m, nil }, artifact.Monotonic())
+	var current artifact.Head
+	head, outcome, err := store.Advance(ctx, schemas.ForecastsHead, m.Run, func(prev *artifact.Head) (artifact.Manifest, error) {
+		if prev != nil && late(m, *prev) {
+			current = *prev
+			return m, errSuperseded
+		}
+		return m, nil
+	}, artifact.Monotonic())
+	if errors.Is(err, errSuperseded) {
+		return current, artifact.Superseded, nil
+	}
+	return head, outcome, err
+}
+
+// late reports whether the set of a manifest is late for that of a head.
+func late(m artifact.Manifest, head artifact.Head) bool {
+	current, err := Describe(head)
+	next, nextErr := Describe(artifact.Head{Manifest: m})
+	return err == nil && nextErr == nil && next.lateFor(&current)
 }
 
 // Writer writes a set one forecast at a time, so that not all of them are in memory at

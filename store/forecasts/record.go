@@ -58,7 +58,7 @@ func (w *Writer) Record(ctx context.Context, newest *Record, decisions []schemas
 			return m, nil
 		}
 		other, err := Describe(*prev)
-		if err == nil && !set.Supersedes(&other) {
+		if err == nil && (!set.Supersedes(&other) || set.DataUntil.Before(other.DataUntil)) { // older data could not be published
 			err = errSuperseded
 		}
 		return m, err

@@ -53,6 +53,8 @@ type Writer struct {
 	// Clock tells when a floor is written, which may be minutes after the time of its run. Scale-up policies
 	// count from then. Without it, they count from the time of the run.
 	Clock clock.PassiveClock
+	// Expiry is the clock by which a decision has expired before it is written, because its run is late. It is optional.
+	Expiry clock.PassiveClock
 	// Patience is the time after the first write from which decisions are left pending, so that a slow API
 	// server does not keep a run from publishing them. With 0, there is no limit.
 	Patience time.Duration
@@ -148,6 +150,9 @@ func (b *binder) Bind(ctx context.Context, _ *framework.CycleState, c *framework
 	component := b.components[c.Component]
 	if component == nil {
 		return framework.NewStatus(framework.Skip, "", c.Component.String()+" is not in the cluster")
+	}
+	if b.Expiry != nil && !b.Expiry.Now().Before(d.Expires) {
+		return framework.NewStatus(framework.Rejected, d.Reason, "its run was so late that it had expired at "+d.Expires.UTC().Format(time.RFC3339))
 	}
 	if writes := component.Owner.User != nil || c.Policy.CreateHPA; writes && b.Patience > 0 && time.Since(b.begun()) > b.Patience {
 		d.Pending = true

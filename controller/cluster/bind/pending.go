@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -33,6 +34,7 @@ func (k *Keeper) Write(ctx context.Context, now time.Time, components []*cluster
 	w := NewWriter(k.client, components)
 	w.Stop = func(_ context.Context, id schemas.ComponentID) string { return giveBack(id, false) }
 	w.Clock, w.yields = since{now, time.Now()}, true
+	w.Expiry = w.Clock
 	applied, dropped := make([]bool, len(decisions)), make([]bool, len(decisions))
 	errs := parallel(ctx, len(decisions), func(i int) error {
 		d := *decisions[i]
@@ -70,6 +72,19 @@ func (w *Writer) bindAny(ctx context.Context, c *framework.Candidate, d *schemas
 		}
 	}
 	return status
+}
+
+// Holds reports whether the autoscaler of a component shows that a decision was written to it.
+func Holds(c *cluster.Component, d *schemas.Decision) bool {
+	a := cmp.Or(c.Owner.User, c.Owner.Ours)
+	if a == nil {
+		return false
+	}
+	r, _ := read(a)
+	if !r.Recorded || r.Unplanned() { // a decision that raises nothing leaves no record
+		return d.Pending && d.MinReplicas <= a.Bounds().Min
+	}
+	return r.Contested == "" && r.Component == d.Component.String() && r.Expires.Unix() == d.Expires.Unix()
 }
 
 // outdated reports whether an autoscaler has the record of a newer decision.

@@ -50,7 +50,7 @@ func New(o Options) jobs.Func {
 }
 
 func (o Options) run(ctx context.Context, env jobs.Env) error {
-	begun := time.Now()
+	now := present{env.Now, time.Now()}
 	profiles := plugins.ProfileNames()
 	if !slices.Contains(profiles, o.Profile.Name) {
 		profiles = append(profiles, o.Profile.Name)
@@ -85,10 +85,11 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	writer := bind.NewWriter(quick, known.Components())
 	newest := &recheck{client: o.Client, scope: o.Scope, catalog: known, log: env.Log}
 	writer.Stop, writer.Clock, writer.Patience = newest.stop, clock.RealClock{}, patience
+	writer.Expiry = now
 	events := bind.NewEvents(writer, known.About, env.Run, env.Now)
 	own := append([]framework.Plugin{known.Filter(), bind.Floor(writer), bind.ScaledObject(writer), bind.OwnedHPA(writer), events}, o.Own...)
 	c := o.Inference
-	c.Catalog = func(context.Context) (inference.Catalog, error) { return known, nil }
+	c.Catalog = func(context.Context) (inference.Catalog, error) { return newWitness(known), nil }
 	c.Framework = func(name string, trained []models.Trained) (*runtime.Framework, error) {
 		p := o.Profile
 		if name != "" && name != p.Name {
@@ -113,7 +114,7 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	if len(postponed) > 0 {
 		// The decisions are published, so the controller goes on if this run reaches its deadline.
 		stop := func(id schemas.ComponentID, _ bool) string { return newest.stop(ctx, id) }
-		written, failed := bind.NewKeeper(quick).Write(ctx, env.Now.Add(time.Since(begun)), known.Components(), postponed, stop)
+		written, failed := bind.NewKeeper(quick).Write(ctx, now.Now(), known.Components(), postponed, stop)
 		env.Log.WarnContext(ctx, "the API server is slow: floors were written after the decisions were published", "late", len(postponed), "applied", len(written.Applied), "error", failed)
 	}
 	if ctx.Err() != nil {
