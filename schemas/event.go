@@ -162,12 +162,12 @@ type Usual struct {
 // EventPeriod is the time of a ScalingEvent that has selected a component.
 type EventPeriod struct {
 	// Event is its namespace and name.
-	Event string `json:"event"`
+	Event string `json:"event" doc:"The namespace and the name of the event"`
 	// From and To are its start and its end, which is earlier if it was deleted.
-	From time.Time `json:"from"`
-	To   time.Time `json:"to"`
+	From time.Time `json:"from" doc:"Its start"`
+	To   time.Time `json:"to" doc:"Its end, or the time at which it was deleted"`
 	// Replicas is its highest floor, which has held at most from Raised to Released.
-	Replicas int32     `json:"replicas,omitempty"`
-	Raised   time.Time `json:"raised"`
-	Released time.Time `json:"released"`
+	Replicas int32     `json:"replicas,omitempty" doc:"Its highest floor"`
+	Raised   time.Time `json:"raised" doc:"The earliest time at which its floor has held"`
+	Released time.Time `json:"released" doc:"The latest time at which its floor holds"`
 }

@@ -101,9 +101,9 @@ type Policy struct {
 	Announced Announcements `json:"announced,omitempty"`
 	// Ignored are the periods whose usage must not be learned from.
 	Ignored IgnoredPeriods `json:"ignored,omitempty"`
-	// Events are the ScalingEvents of the last weeks that have selected the component. A decision has those
-	// that are over among its incidents.
-	Events []EventPeriod `json:"-"`
+	// Events are the ScalingEvents of the last weeks that have selected the component. A decision keeps them for
+	// the nightly guard, and has those that are over among its incidents, too.
+	Events []EventPeriod `json:"events,omitempty"`
 	// CreateHPA says whether self-scaling creates a HorizontalPodAutoscaler for a
 	// workload that has no autoscaler.
 	CreateHPA bool `json:"createHPA,omitempty"`

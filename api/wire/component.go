@@ -154,6 +154,7 @@ type Policy struct {
 
 	Announced schemas.Announcements  `json:"announced,omitempty" doc:"The scheduled floors"`
 	Ignored   schemas.IgnoredPeriods `json:"ignored,omitempty" doc:"The periods that self-scaling does not learn from"`
+	Events    []schemas.EventPeriod  `json:"events,omitempty" doc:"The ScalingEvents of the last weeks that have selected the workload; only in the policy of a decision"`
 
 	CreateHPA bool `json:"createHPA,omitempty" doc:"Whether self-scaling creates a HorizontalPodAutoscaler for a workload that has no autoscaler"`
 }

@@ -179,6 +179,7 @@ type DecisionList struct {
 // NewDecision returns a decision for the REST interface.
 func NewDecision(d *schemas.Decision) Decision {
 	policy := NewPolicy(&d.Policy)
+	policy.Events = d.Policy.Events
 	w := Decision{
 		Component: ComponentID(d.Component), Time: d.Time, Run: d.Run, Policy: &policy, Profile: d.Profile, Formula: string(d.Formula), Model: d.Model,
 		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau), Shortage: (*Shortage)(d.Shortage), Incidents: d.Incidents, IdleCPU: d.IdleCPU,

@@ -141,12 +141,6 @@ func scheduled(k *framework.Candidate) func(time.Time) int32 {
 		previous, announced = k.Previous, replicas.Scheduled(k.Previous)
 	}
 	return func(at time.Time) int32 {
-		n := max(k.Policy.MinReplicas, min(announced, previous.FloorAt(at)))
-		for _, e := range k.Policy.Events { // whose pods take some minutes to go
-			if at.Add(time.Minute).After(e.Raised) && at.Before(e.Released.Add(wake*time.Minute)) {
-				n = max(n, e.Replicas)
-			}
-		}
-		return n
+		return max(k.Policy.MinReplicas, min(announced, previous.FloorAt(at)), budget.EventPods(k.Policy.Events, at, at.Add(time.Minute)))
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/internal/budget"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -27,9 +28,7 @@ type cost struct {
 }
 
 const (
-	// wake is the number of minutes after a floor in which further pods count as its doing. The pods
-	// that it has started warm up, and the autoscaler adds more for that.
-	wake = 10
+	wake = budget.Wake
 	// leastCeiling is the multiple of the autoscaler's target that pods are always taken to reach.
 	leastCeiling = 1.25
 )

@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/internal/budget"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/daily"
@@ -15,7 +17,7 @@ import (
 // Guard compares what has happened in the last week with what the autoscalers alone would have
 // done. A component that was worse off gets a more careful choice in the table: floors with the
 // user's own target or, if it had these, no floor. Without floors, it is no longer worse off,
-// so that it gets them back after a week. A day with an ignored period does not count.
+// so that it gets them back after a week.
 func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error {
 	set, _, err := forecasts.LatestDecisions(ctx, store)
 	if err != nil {
@@ -42,7 +44,7 @@ func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error
 		if c := table.Of(d.Component); c.Choice != nil {
 			var days []*daily.Balance
 			for _, t := range week {
-				if b := t.Of(d.Component).Balance; b != nil && !d.Ignored().Overlaps(t.Day, t.Day.Add(day)) {
+				if b := t.Of(d.Component).Balance; b != nil && counts(d, t.Day) {
 					days = append(days, b)
 				}
 			}
@@ -50,6 +52,13 @@ func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error
 		}
 	}
 	return nil
+}
+
+// counts reports whether a day shows what the floors of a component cost and bring. One with an ignored period or
+// with the pods of an event does not.
+func counts(d *schemas.Decision, from time.Time) bool {
+	to := from.Add(day)
+	return !d.Ignored().Overlaps(from, to) && budget.EventPods(d.Policy.Events, from, to) == 0
 }
 
 // harm is the number of further minutes with too few pods in a week that no saving makes up for.

@@ -66,3 +66,43 @@ func TestWhoIsWorseOffGetsAMoreCarefulChoice(t *testing.T) {
 		})
 	}
 }
+
+// Floors have paid for six days. On the seventh, the workload has twice the pods.
+func TestThePodsOfAnEventDoNotMakeAWorkloadWorseOff(t *testing.T) {
+	yesterday := today.Add(-day)
+	sale := func(raised, from, to time.Time) []schemas.EventPeriod {
+		return []schemas.EventPeriod{{Event: "shop/sale", Replicas: 20, Raised: raised, From: from, To: to, Released: to}}
+	}
+	for name, tt := range map[string]struct {
+		events []schemas.EventPeriod
+		worse  bool
+	}{
+		"no event":                         {nil, true},
+		"an event long ago":                {sale(today.Add(-20*day), today.Add(-20*day), today.Add(-19*day)), true},
+		"an event that goes on":            {sale(yesterday, yesterday, today.Add(2*day)), false},
+		"the ramp of an event":             {sale(yesterday, today, today.Add(day)), false},
+		"a past event that is no incident": {sale(yesterday, yesterday, today.Add(-time.Hour)), false}, // as in a calendar
+	} {
+		p := policy()
+		p.Events = tt.events
+		store := stored(t, p, map[string]func(time.Time) float64{"web": steady})
+		dayWith := func(start time.Time, with daily.Scaling) daily.Table {
+			b := &daily.Balance{Minutes: 1440, With: with, Alone: daily.Scaling{Short: 8, Hours: 240}}
+			return daily.Table{Day: start, Components: []daily.Component{{ID: component("web"), Balance: b}}}
+		}
+		for start := today.Add(-tuning.Days * day); start.Before(yesterday); start = start.Add(day) {
+			if err := daily.Write(t.Context(), store, "1.0.0", dayWith(start, daily.Scaling{Short: 2, Hours: 250})); err != nil {
+				t.Fatal(err)
+			}
+		}
+		floors := schemas.Outcome{Quantile: .9, Target: .7, LivePrice: 30}
+		c, table := &schemas.Choice{Alone: schemas.Outcome{Target: .7}, Floor: floors, Best: floors}, dayWith(yesterday, daily.Scaling{Hours: 480})
+		table.Components[0].Choice = c
+		if err := tuning.Guard(t.Context(), store, &table); err != nil {
+			t.Fatal(err)
+		}
+		if (c.Worse != "") != tt.worse || (c.Floor.LivePrice == 0) != tt.worse {
+			t.Errorf("with %s, the floors are %+v: %s", name, c.Floor, c.Worse)
+		}
+	}
+}
