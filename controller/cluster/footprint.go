@@ -35,7 +35,8 @@ type claim struct {
 	// ephemeral volume.
 	series          string
 	bytes           float64
-	class           *string // nil for the default
+	class           string
+	defaultClass    bool // it names no class
 	attributesClass string
 }
 
@@ -97,7 +98,10 @@ func amountsOf(list corev1.ResourceList) amounts {
 }
 
 func claimOf(series string, spec *corev1.PersistentVolumeClaimSpec) claim {
-	out := claim{series: series, bytes: spec.Resources.Requests.Storage().AsApproximateFloat64(), class: spec.StorageClassName}
+	out := claim{series: series, bytes: spec.Resources.Requests.Storage().AsApproximateFloat64(), defaultClass: spec.StorageClassName == nil}
+	if !out.defaultClass {
+		out.class = *spec.StorageClassName
+	}
 	if spec.VolumeAttributesClassName != nil {
 		out.attributesClass = *spec.VolumeAttributesClassName
 	}

@@ -168,7 +168,7 @@ func newPod(id schemas.ComponentID, p *corev1.Pod) *Pod {
 		Running:  p.Status.Phase == corev1.PodRunning,
 		Requests: PodRequests(&p.Spec), Limits: PodLimits(&p.Spec), placement: placementOf(p), podLevel: p.Spec.Resources != nil,
 		Labels: p.Labels, Owner: metav1.GetControllerOfNoCopy(p), untilRunning: untilRunning(p),
-		footprint: footprintOf(&p.Spec), wait: waitOf(p),
+		footprint: footprintOf(&p.Spec).shared(), wait: waitOf(p),
 	}
 	if out.Owner != nil {
 		owner := *out.Owner // a copy, so that the page can be freed

@@ -107,8 +107,8 @@ func (k *claim) leftOver(q *corev1.ResourceQuota, c *Component) int32 {
 // classIn returns the storage class of the claim, and reports whether it is known. The default class shows in the
 // existing claims of a series.
 func (k *claim) classIn(q *corev1.ResourceQuota) (string, bool) {
-	if k.class != nil {
-		return *k.class, true
+	if !k.defaultClass {
+		return k.class, true
 	}
 	class, known := q.Annotations[noteClass+k.series]
 	return class, known

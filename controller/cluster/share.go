@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"reflect"
 
@@ -45,6 +46,19 @@ func Share(o *unstructured.Unstructured) {
 	share(status, "conditions")
 }
 
+// footprints has footprints by their text. A cluster has few sizes of pods.
+var footprints = lru.New(512)
+
+// shared returns an equal footprint of an earlier pod, or this one.
+func (f *footprint) shared() *footprint {
+	text := fmt.Sprintf("%+v", *f)
+	if known, ok := footprints.Get(text); ok {
+		return known.(*footprint)
+	}
+	footprints.Add(text, f)
+	return f
+}
+
 // shareWith takes what is equal from another pod of the same owner.
 func (p *Pod) shareWith(other *Pod) {
 	if p.Owner == nil || !reflect.DeepEqual(p.Owner, other.Owner) {
@@ -56,9 +70,6 @@ func (p *Pod) shareWith(other *Pod) {
 	shareMap(&p.Limits, other.Limits)
 	if p.Component == other.Component {
 		p.Component = other.Component // its texts
-	}
-	if reflect.DeepEqual(p.footprint, other.footprint) {
-		p.footprint = other.footprint
 	}
 	if reflect.DeepEqual(p.placement, other.placement) {
 		p.placement = other.placement

@@ -188,7 +188,7 @@ func (w *workloads) add(kind string, m *metav1.ObjectMeta, selector *metav1.Labe
 
 func (l *workload) setTemplate(t *corev1.PodTemplateSpec) {
 	l.template, l.requests, l.limits = t.Labels, PodRequests(&t.Spec), PodLimits(&t.Spec)
-	l.footprint = templateFootprint(&t.Spec)
+	l.footprint = templateFootprint(&t.Spec).shared()
 }
 
 func (l *workload) setStateful(s *appsv1.StatefulSet) {

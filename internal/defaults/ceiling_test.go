@@ -75,17 +75,18 @@ func TestAShadowGetsItsShareBesideThePresentFloors(t *testing.T) {
 	}
 }
 
+// A plugin may raise a floor above what was asked for.
 func TestRoomThatNobodyHasAskedForIsGrantedOnce(t *testing.T) {
 	var ceilings defaults.Ceilings
 	entries := parse(t, "[{maxAddedCores: 5}]")
-	first, second := ceilings.Join(entries, 0, 1), ceilings.Join(entries, 0, 1)
-	first.Hold(3)
-	first.Keep(0)
-	if floor, _ := second.Grant(2, true); floor != 2 {
-		t.Errorf("the second floor is %d, want 2", floor)
+	falling, first, second := ceilings.Join(entries, 0, 1), ceilings.Join(entries, 0, 1), ceilings.Join(entries, 0, 1)
+	falling.Hold(3)
+	falling.Keep(0)
+	if floor, _ := first.Grant(2, true); floor != 2 {
+		t.Errorf("the first floor is %d, want 2", floor)
 	}
-	if floor, _ := first.Grant(9, true); floor != 3 {
-		t.Errorf("the first floor is %d, want 3", floor)
+	if floor, why := second.Grant(2, true); floor != 0 || !strings.Contains(why, "until they have been lowered") {
+		t.Errorf("the second floor is %d, want 0: %s", floor, why)
 	}
 }
 
