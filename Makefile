@@ -167,7 +167,7 @@ test-versity: ## run the store's suite against Versity S3 Gateway, and compose.y
 	tools="$$($(GO) run ./test/cluster path)" && versity="$$($(GO) run ./test/cluster path versitygw)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'OutsideTheCluster|S3Example' . \
 		-args -selfscale '$(abspath bin/outside/selfscale)' -steady '$(abspath bin/outside/steady)' -versitygw "$$versity/versitygw"
 
-test-ceiling: ## run the closed loop with 200 mixtures without a ceiling of cores, and under half their peak (about 8 minutes)
+test-ceiling: ## run the closed loop with 200 mixtures without a ceiling of cores, and under half their peak (about 10 minutes)
 	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopUnderOneCeiling$$' ./cmd/selfscale/internal/serve -args -mixtures 200
 
 test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (about 20 minutes)

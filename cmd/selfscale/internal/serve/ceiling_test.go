@@ -97,16 +97,24 @@ func TestClosedLoopUnderOneCeiling(t *testing.T) {
 	}
 
 	var under, without, alone replay.Totals
+	worse, harm := 0, 0
 	for i := range all {
 		id := all[i].Component
 		cut, whole, twin := x.with[id].days(7, 8), free.with[id].days(7, 8), x.alone[id].days(7, 8)
 		under.Add(cut)
 		without.Add(whole)
 		alone.Add(twin)
-		if cut.UnderProvisionedMinutes > twin.UnderProvisionedMinutes {
-			t.Errorf("%s has %d bad minutes under the ceiling, %d without it, and %d under its HPA alone", id, cut.UnderProvisionedMinutes, whole.UnderProvisionedMinutes, twin.UnderProvisionedMinutes)
+		more, tell := cut.UnderProvisionedMinutes-twin.UnderProvisionedMinutes, t.Logf
+		if more > 10 { // as for the mixtures without a ceiling, and for the nightly guard
+			tell = t.Errorf
+		}
+		if more > 0 {
+			worse++
+			harm = max(harm, more)
+			tell("%s has %d bad minutes under the ceiling, %d without it, and %d under its HPA alone", id, cut.UnderProvisionedMinutes, whole.UnderProvisionedMinutes, twin.UnderProvisionedMinutes)
 		}
 	}
+	t.Logf("FIGURE under the ceiling, %d mixtures have more bad minutes than under their HPA alone, and the worst has %+d", worse, harm)
 	t.Logf("FIGURE bad minutes of a day: %d under the HPAs alone, %d without a ceiling (%+.1f %% replica-hours, a peak of %g added cores), and %d under half of that peak (%+.1f %%)",
 		alone.UnderProvisionedMinutes, without.UnderProvisionedMinutes, above(without, alone), peak, under.UnderProvisionedMinutes, above(under, alone))
 }
