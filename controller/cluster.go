@@ -186,7 +186,7 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 		s.Shortage, s.Budget = decision.Shortage, decision.BudgetWarning()
 		s.Cut = cmp.Or(sizing.Cut(decision.Clamps, decision.MinReplicas), sizing.Capped(decision.Message, decision.FloorAt(now)))
 	}
-	if c.Event != "" && c.Floor != nil && c.scaled() {
+	if c.Event != "" && c.Floor != nil && !c.Paused {
 		s.Asked, s.Message = c.Floor, fmt.Sprintf("the ScalingEvent %s has set the floor to %d; without it: %s", c.Event, *c.Floor, s.Message)
 	}
 	return s

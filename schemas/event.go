@@ -154,9 +154,10 @@ func (s *EventSpec) Amount() string {
 
 // Usual is what the forecast of a workload asks for at the peak of a period.
 type Usual struct {
-	Resource Resource `json:"resource" doc:"The resource that needs the most pods."`
-	Usage    float64  `json:"usage" doc:"The highest usage that is expected in a quarter of an hour, in cores or in the unit of the metric."`
-	Pods     float64  `json:"pods" doc:"The pods that the forecast asks for, before they are rounded up."`
+	Resource Resource  `json:"resource" doc:"The resource that needs the most pods."`
+	Usage    float64   `json:"usage" doc:"The highest usage that is expected in a quarter of an hour, in cores or in the unit of the metric."`
+	Pods     float64   `json:"pods" doc:"The pods that the forecast asks for, before they are rounded up."`
+	Until    time.Time `json:"until,omitzero" doc:"The end of the forecast. Later times count like the same time of its last day."`
 }
 
 // EventPeriod is the time of a ScalingEvent that has selected a component.

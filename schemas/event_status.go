@@ -38,6 +38,8 @@ type EventStatus struct {
 
 	Verdict string       `json:"verdict,omitempty" doc:"The result of the check in a sentence. It is absent in an Invalid event, and in a status of release 0.3.0, which observed nothing."`
 	Causes  []EventCause `json:"causes,omitempty" doc:"The obstacles of all workloads, grouped by their reason. The most frequent one is the first."`
+
+	Accepted *EventSpec `json:"accepted,omitempty" doc:"The last valid spec of an event that has begun. It is carried out while an edit is invalid."`
 }
 
 // EventCause stands for all obstacles of a ScalingEvent that have one reason.

@@ -78,8 +78,8 @@ var ours = map[string][]string{
 
 	"internal/sizing":     {"schemas"}, // arithmetic only
 	"internal/startup":    {"schemas"},
-	"internal/event":      {"schemas", "internal/sizing", "internal/event"}, // no Kubernetes and no store
-	"internal/floor":      {"schemas", "internal/sizing"},                   // no Kubernetes, so that the simulator runs it too
+	"internal/event":      {"internal/floor", "schemas", "internal/sizing", "internal/event"}, // no Kubernetes and no store
+	"internal/floor":      {"schemas", "internal/sizing"},                                     // no Kubernetes, so that the simulator runs it too
 	"internal/defaults":   {"schemas"},
 	"internal/policyspec": {"schemas", "schemas/v1alpha1"},
 	"internal/docsample":  {}, // for tests of the manual
@@ -104,13 +104,14 @@ var ours = map[string][]string{
 	"controller/internal/promotion": {"schemas", "autoscaler/tuning", "store/artifact", "store/daily"},
 	// What was forecast against what came, read from the store.
 	"controller/accuracy":            {"jobs/review", "schemas", "schemas/columnar", "store/..."},
-	"controller/cluster":             {"schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/...", "internal/defaults"},
+	"controller/cluster":             {"internal/event", "schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/...", "internal/defaults"},
 	"controller/internal/namespaces": {},
 	// The one answer to which workloads exist, its readers, and their wiring.
-	"controller/internal/workloads": {"schemas", "schemas/v1alpha1", "internal/floor", "autoscaler/plugins", "controller/cluster/..."},
-	"controller/internal/events":    {"schemas", "schemas/v1alpha1", "internal/...", "store/...", "autoscaler/replicas", "controller/cluster/...", "api", "api/wire"},
-	"controller/internal/services":  {"schemas", "schemas/v1alpha1", "internal/policyspec", "controller/cluster", "api", "api/wire"},
-	"controller/operator":           {"store/artifact", "controller/...", "api", "api/wire"},
+	"controller/internal/workloads":    {"schemas", "schemas/v1alpha1", "internal/floor", "autoscaler/plugins", "controller/cluster/..."},
+	"controller/internal/events":       {"schemas", "internal/...", "store/...", "autoscaler/replicas"},
+	"controller/internal/eventcluster": {"schemas", "schemas/v1alpha1", "internal/...", "controller/cluster/..."},
+	"controller/internal/services":     {"schemas", "schemas/v1alpha1", "internal/policyspec", "controller/cluster", "api", "api/wire"},
+	"controller/operator":              {"schemas", "internal/event", "store/artifact", "controller/...", "api", "api/wire"},
 	// The import paths of the first release, which forward.
 	"controller/framework": {"autoscaler/framework/..."},
 	"controller/plugins":   {"schemas", "autoscaler/framework/...", "autoscaler/plugins/..."},

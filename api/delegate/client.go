@@ -78,6 +78,11 @@ func (c *Client) RollBack(ctx context.Context, r Rollback) (wire.RolledBack, err
 // Sweep implements [Changes].
 func (c *Client) Sweep(ctx context.Context) (int, error) { return ask(ctx, c, sweep, struct{}{}) }
 
+// CheckEvent implements [EventChecker].
+func (c *Client) CheckEvent(ctx context.Context, e schemas.ScalingEvent) (schemas.ScalingEvent, error) {
+	return ask(ctx, c, checkEvent, e)
+}
+
 // Submitter returns a submitter that reads runs by itself, with another submitter, and leaves it to the
 // controller to start and stop them.
 func (c *Client) Submitter(reader workflows.Submitter) workflows.Submitter {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/workflows"
 )
 
@@ -32,6 +33,12 @@ type Changes interface {
 	// Sweep deletes the data that the retention no longer keeps, and returns the number of
 	// deleted objects.
 	Sweep(ctx context.Context) (int, error)
+}
+
+// EventChecker is implemented by [Changes] that also check ScalingEvents. A check changes nothing, but its dry run
+// needs the right to change autoscalers.
+type EventChecker interface {
+	CheckEvent(ctx context.Context, e schemas.ScalingEvent) (schemas.ScalingEvent, error)
 }
 
 // TrainValues are the train values, in days.
@@ -65,4 +72,5 @@ var (
 	trainValues = change[TrainValues, struct{}]{"train-values", true, short}
 	rollBack    = change[Rollback, wire.RolledBack]{"rollback", false, 2 * short}
 	sweep       = change[struct{}, int]{"sweep", true, 10 * time.Minute}
+	checkEvent  = change[schemas.ScalingEvent, schemas.ScalingEvent]{"check-event", true, time.Minute}
 )

@@ -32,6 +32,9 @@ func Handler(c Changes, tokens *access.Cache, user string, log *slog.Logger) htt
 	serve(h, trainValues, nothing(c.SetTrainValues))
 	serve(h, rollBack, c.RollBack)
 	serve(h, sweep, func(ctx context.Context, _ struct{}) (int, error) { return c.Sweep(ctx) })
+	if events, ok := c.(EventChecker); ok {
+		serve(h, checkEvent, events.CheckEvent)
+	}
 	return h.mux
 }
 

@@ -28,6 +28,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/controller/installation"
 	"github.com/self-scaling/self-scaling/controller/operator"
+	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/artifact/metered"
 	"github.com/self-scaling/self-scaling/workflows"
@@ -90,7 +91,15 @@ func assemble(ctx context.Context, o *options, at net.Addr, registry *prometheus
 		Records: records{record.NewReader(store)}, Sweep: sweep(o.store, drivers, config), Rollback: rollBack(o.store, drivers), Workflow: link(o, config), Page: web.Handler(""),
 		Name: "self-scaling", Version: programVersion(), Limits: api.Limits{Reads: o.reads, Writes: o.writes}, Prices: o.page.Prices, Metrics: registry, Log: log,
 	}
-	operator.ConfigureAPI(&c, operator.Options{Client: client, Scope: scope, Prices: o.page.Prices, Log: log}, store)
+	var controller *delegate.Client
+	var check func(context.Context, schemas.ScalingEvent) (schemas.ScalingEvent, error)
+	if o.controller != "" {
+		if controller, err = delegate.New(o.controller, o.controllerToken); err != nil {
+			return nil, closeAll, fmt.Errorf("flag -controller: %w", err)
+		}
+		check = controller.CheckEvent
+	}
+	operator.ConfigureAPI(&c, operator.Options{Client: client, Scope: scope, Prices: o.page.Prices, Log: log}, store, check)
 	switch o.auth {
 	case authKubernetes:
 		// Callers do not wait for what the program reads of the cluster.
@@ -106,28 +115,21 @@ func assemble(ctx context.Context, o *options, at net.Addr, registry *prometheus
 		log.Warn("every caller of this address has all permissions (-auth none)", "address", at.String())
 		c.Hosts = hosts(at)
 	}
-	if o.controller != "" {
-		if err := leave(&c, o, e.Submitter, runs); err != nil {
-			return nil, closeAll, err
-		}
+	if controller != nil {
+		leave(&c, controller, e.Submitter, runs)
 	}
 	server, err := api.New(c)
 	return server, closeAll, err
 }
 
 // leave has the controller make the changes that it can make.
-func leave(c *api.Config, o *options, reader workflows.Submitter, runs *tracing.Runs) error {
-	controller, err := delegate.New(o.controller, o.controllerToken)
-	if err != nil {
-		return fmt.Errorf("flag -controller: %w", err)
-	}
+func leave(c *api.Config, controller *delegate.Client, reader workflows.Submitter, runs *tracing.Runs) {
 	c.Submitter = runs.Submitter(controller.Submitter(reader))
 	c.TrainValues = trainValues{c.TrainValues, controller}
 	c.Sweep = controller.Sweep
 	c.Rollback = func(ctx context.Context, from uint64, r wire.Rollback) (wire.RolledBack, error) {
 		return controller.RollBack(ctx, delegate.Rollback{From: from, Rollback: r})
 	}
-	return nil
 }
 
 // trainValues are read by this program and written by the controller.

@@ -16,6 +16,7 @@ import (
 // a run has one object, whoever creates it.
 type changes struct {
 	workflows.Submitter
+	delegate.EventChecker
 	cluster   *cluster.Client
 	namespace string
 	store     func(context.Context) (*artifact.Store, error)

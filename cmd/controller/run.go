@@ -159,7 +159,7 @@ func (s settings) newProgram(runs *tracing.Runs, log *slog.Logger) (*program, er
 	if err != nil {
 		return nil, err
 	}
-	p.changes = &changes{Submitter: p.engine.Submitter, cluster: p.client, namespace: s.scope.Namespace, store: p.openStore, keep: keep}
+	p.changes = &changes{Submitter: p.engine.Submitter, EventChecker: p.operator, cluster: p.client, namespace: s.scope.Namespace, store: p.openStore, keep: keep}
 	loop := controller.Config{
 		Runs: runs.Submitter(p.engine.Submitter), Pipelines: p.engine.Pipelines, Store: p.openStore,
 		Loads: s.loads.open(install.Prometheus, log), Plans: plans, Suspended: p.engine.Suspended,

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/wire"
@@ -17,8 +18,11 @@ import (
 	"github.com/self-scaling/self-scaling/controller/cluster/admission"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
 	"github.com/self-scaling/self-scaling/controller/cluster/usage"
+	"github.com/self-scaling/self-scaling/controller/internal/eventcluster"
 	"github.com/self-scaling/self-scaling/controller/internal/events"
 	"github.com/self-scaling/self-scaling/controller/internal/services"
+	"github.com/self-scaling/self-scaling/internal/event"
+	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 )
 
@@ -50,6 +54,7 @@ type Operator struct {
 	options Options
 	state   *clusterstate.Cluster
 	notices *clusterstate.Events
+	checks  *events.Service
 	config  controller.Config
 	leading atomic.Pointer[controller.Controller] // nil while another replica leads
 }
@@ -70,12 +75,13 @@ func (o *Operator) Configure(c controller.Config, metrics prometheus.Registerer)
 	if err != nil {
 		return err
 	}
-	runner := events.NewRunner(events.Options{Source: o.state.Source(), Store: c.Store, Prices: o.options.Prices})
+	runner := events.NewRunner(o.options.events(o.state, c.Store))
 	c.Cluster, c.Changed = o.state, o.state.Changed()
 	c.Usage, c.Measured = o.Sampler, o.Sampler.Measured()
 	c.Admission = admission.Check(client, o.options.Webhook, scope.Namespaces...)
 	c.Events, c.Notify, c.Metrics = runner, o.Notify, controller.NewMetrics(0)
 	metrics.MustRegister(c.Metrics, runner)
+	o.checks = events.NewService(o.options.events(o.state, c.Store))
 	o.config = c
 	_, err = controller.New(c)
 	return err
@@ -124,10 +130,35 @@ func (o *Operator) Live() error {
 	return nil
 }
 
-// ConfigureAPI gives a REST API the workloads, policies, train values and ScalingEvents of a cluster.
-func ConfigureAPI(c *api.Config, o Options, store *artifact.Store) {
+// CheckEvent returns a ScalingEvent with the status that it would get now. It tries the writes as a dry run.
+func (o *Operator) CheckEvent(ctx context.Context, e schemas.ScalingEvent) (schemas.ScalingEvent, error) {
+	return o.checks.CheckNow(ctx, e)
+}
+
+func (o Options) events(state *clusterstate.Cluster, store func(context.Context) (*artifact.Store, error)) events.Options {
+	return events.Options{Cluster: eventcluster.New(state.Source()), Store: store, Planner: event.Planner(o.Prices), Clock: clock.RealClock{}, Log: o.Log}
+}
+
+// ConfigureAPI gives a REST API the workloads, policies, train values and ScalingEvents of a cluster. The API itself
+// may not change autoscalers, so it leaves the checks of events to [Operator.CheckEvent], which check calls. Without
+// that, they have no dry run.
+func ConfigureAPI(c *api.Config, o Options, store *artifact.Store, check func(context.Context, schemas.ScalingEvent) (schemas.ScalingEvent, error)) {
 	known := services.New(o.Client, o.Client.Installation, services.Options{Scope: o.Scope, Log: o.Log})
-	source := clusterstate.New(o.Client, clusterstate.Options{Scope: o.Scope, Log: o.Log}).Source()
-	c.Services, c.TrainValues = known, known
-	c.ScalingEvents = events.NewService(events.Options{Source: source, Prices: o.Prices, Store: func(context.Context) (*artifact.Store, error) { return store, nil }})
+	state := clusterstate.New(o.Client, clusterstate.Options{Scope: o.Scope, Log: o.Log})
+	service := events.NewService(o.events(state, func(context.Context) (*artifact.Store, error) { return store, nil }))
+	service.Unprivileged, service.Controller = true, check
+	c.Services, c.TrainValues, c.ScalingEvents = known, known, service
+}
+
+// Simulate gives the control loop and the REST API of a simulated cluster its ScalingEvents. Cluster, Store, Clock and
+// Logger of the loop must be set. It does nothing for a cluster that has no events.
+func Simulate(loop *controller.Config, c *api.Config, metrics prometheus.Registerer) {
+	simulated, ok := loop.Cluster.(interface{ ScalingEvents() event.Cluster })
+	if !ok {
+		return
+	}
+	o := events.Options{Cluster: simulated.ScalingEvents(), Store: loop.Store, Planner: event.Planner(c.Prices), Clock: loop.Clock, Log: loop.Logger}
+	runner := events.NewRunner(o)
+	metrics.MustRegister(runner)
+	loop.Events, c.ScalingEvents = runner, events.NewService(o)
 }

@@ -1,7 +1,6 @@
 package event
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -17,12 +16,12 @@ const (
 
 // PeriodOf returns the period of a workload whose ramp has begun.
 func PeriodOf(e *schemas.ScalingEvent, x *schemas.EventWorkload) schemas.EventPeriod {
-	return schemas.EventPeriod{Event: e.Namespace + "/" + e.Name, From: e.Status.Start, To: e.Status.End, Replicas: x.Floor, Raised: x.Since, Released: Released(e)}
+	return schemas.EventPeriod{Event: Key(e), From: e.Status.Start, To: e.Status.End, Replicas: x.Floor, Raised: x.Since, Released: Released(e)}
 }
 
 // Remember returns the periods of a workload after an instant: those of the events that select it now, and
-// the known ones. A known period whose event is gone ends with that instant.
-func Remember(known, present []schemas.EventPeriod, now time.Time) []schemas.EventPeriod {
+// the known ones. A known period whose event is gone ends with that instant, unless it stays.
+func Remember(known, present []schemas.EventPeriod, stays func(event string) bool, now time.Time) []schemas.EventPeriod {
 	out := slices.Clone(present)
 	for _, p := range known {
 		i := slices.IndexFunc(out, func(q schemas.EventPeriod) bool { return q.Event == p.Event && q.From.Equal(p.From) })
@@ -30,12 +29,12 @@ func Remember(known, present []schemas.EventPeriod, now time.Time) []schemas.Eve
 			out[i].Replicas, out[i].Raised = max(out[i].Replicas, p.Replicas), earliest(out[i].Raised, p.Raised)
 			continue
 		}
-		p.To, p.Released = earliest(p.To, now), earliest(p.Released, now)
+		if !stays(p.Event) {
+			p.To, p.Released = earliest(p.To, now), earliest(p.Released, now)
+		}
 		out = append(out, p)
 	}
 	out = slices.DeleteFunc(out, func(p schemas.EventPeriod) bool { return now.Sub(p.Released) > remembered })
-	slices.SortFunc(out, func(a, b schemas.EventPeriod) int {
-		return cmp.Or(a.From.Compare(b.From), cmp.Compare(a.Event, b.Event))
-	})
+	slices.SortFunc(out, comparePeriods)
 	return out[max(0, len(out)-mostPeriods):]
 }

@@ -2,7 +2,7 @@
 //
 // [Planner.Plan] turns an event and its workloads into the next status, which is both the check beforehand
 // and the plan that is carried out. [Floor] reads the floor of an instant from that status, and package floor
-// decides how it reaches the autoscaler.
+// decides how it reaches the autoscaler. The status also has what is observed of the autoscalers and their pods.
 //
 // An event raises pods, and pods are one of its inputs. So all that is measured about a workload is measured
 // until its ramp begins, and from then on is taken from the status. A controller that restarts reads it there.
@@ -19,48 +19,6 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// Workload is the present state of a workload that an event selects.
-type Workload struct {
-	ID schemas.ComponentID
-	// Replicas is the number in its spec, and Base the same without the pods that events have added.
-	Replicas, Base int32
-	Ready          int32
-	Requests       schemas.Requests
-	// Policy has its bounds, its lead time and the pace at which it may rise.
-	Policy schemas.Policy
-	// Usual is its forecast for the time of the event, or nil.
-	Usual *schemas.Usual
-
-	// Barred says why it can have no floor. It is nil if it can. If it is only Uncertain, a floor that has
-	// begun stays.
-	Barred    *schemas.EventObstacle
-	Uncertain bool
-	// RaiseMax returns the command that raises its maxReplicas to a number.
-	RaiseMax func(int32) string
-
-	// Existing is the number of its pods that already have room. Quota is the room for more, or nil
-	// without a limit. ClusterFull means that no node has any.
-	Existing    int32
-	Quota       Room
-	ClusterFull bool
-}
-
-// Room is room for pods that several workloads share.
-type Room interface {
-	// Left returns the number of further pods that fit, and explains it.
-	Left() (pods int32, reason string)
-	Take(pods int32)
-}
-
-// The reasons of obstacles that the plan finds.
-const (
-	MaxReplicas   = "MaxReplicas"
-	Quota         = "Quota"
-	ClusterFull   = "ClusterFull"
-	ScaleUpPolicy = "ScaleUpPolicy"
-	NoForecast    = "NoForecast"
-)
-
 // Planner plans events.
 type Planner struct {
 	// CoreHour and GiBHour are the prices of requests. They are 0 if they are unknown.
@@ -68,8 +26,8 @@ type Planner struct {
 	Currency          string
 }
 
-// mostWorkloads keeps a status within the size of an object of Kubernetes.
-const mostWorkloads = 2000
+// MostWorkloads keeps a status within the size of an object of Kubernetes.
+const MostWorkloads = 2000
 
 // Validate returns why an event cannot be carried out, whatever it selects.
 func Validate(e *schemas.ScalingEvent) error {
@@ -83,36 +41,51 @@ func Validate(e *schemas.ScalingEvent) error {
 	return nil
 }
 
-// Plan returns the status of a valid event at an instant. The workloads must be sorted. They are not needed
-// after the end of the event.
+// Plan returns the status of a valid event at an instant, without its summary. The workloads must be sorted. They
+// are not needed after the end of the event.
 func (p Planner) Plan(e *schemas.ScalingEvent, workloads []Workload, now time.Time) schemas.EventStatus {
-	if len(workloads) > mostWorkloads {
-		return Invalid(e, fmt.Errorf("the event selects %d workloads, and one event can have %d; split it by labels or namespaces", len(workloads), mostWorkloads), now)
-	}
 	s := schemas.EventStatus{Conditions: e.Status.Conditions, Total: schemas.EventTotal{Currency: p.Currency}}
 	s.Start, s.End = Period(e)
-	var known []schemas.EventWorkload
-	if s.Start.Equal(e.Status.Start) { // with another start, it is another event
-		known = e.Status.Workloads
-	}
-	s.Workloads = slices.Clone(known)
-	if now.Before(s.End) {
-		s.Workloads = p.planAll(e, known, workloads, now)
-	}
 	s.RampStart = s.Start
+	if now.Before(s.End) {
+		s.Workloads = p.planAll(e, workloads, now)
+	} else {
+		s.Workloads = slices.Clone(Planned(e))
+	}
 	for i := range s.Workloads {
-		w := &s.Workloads[i]
-		s.RampStart = earliest(s.RampStart, cmp.Or(w.Since, latest(now, w.ReadyBy.Add(-rampUp(&e.Spec)))))
+		x := &s.Workloads[i]
+		begin := x.ReadyBy.Add(-rampUp(&e.Spec))
+		if now.Before(s.End) {
+			begin = rampStart(&e.Spec, &workloads[i], x)
+		} else {
+			x.Held, x.MinReplicas = false, 0 // which nothing observes any more
+		}
+		s.RampStart = earliest(s.RampStart, cmp.Or(x.Since, latest(now, begin)))
 	}
 	s.Phase = phase(&e.Spec, &s, now)
-	Summarize(&e.Spec, &s, now)
+	if s.Phase != schemas.EventScheduled && s.Phase != schemas.EventEnded {
+		accepted := e.Spec
+		s.Accepted = &accepted
+	}
+	if now.Before(s.End) {
+		s.Unchecked = unchecked(&s, workloads)
+		s.Warnings = warnings(e, &s, workloads, now)
+	}
 	return s
 }
 
-func (p Planner) planAll(e *schemas.ScalingEvent, known []schemas.EventWorkload, workloads []Workload, now time.Time) []schemas.EventWorkload {
+// Planned returns the workloads of the last plan of a valid event. With another start, it is another event.
+func Planned(e *schemas.ScalingEvent) []schemas.EventWorkload {
+	if start, _ := Period(e); !start.Equal(e.Status.Start) {
+		return nil
+	}
+	return e.Status.Workloads
+}
+
+func (p Planner) planAll(e *schemas.ScalingEvent, workloads []Workload, now time.Time) []schemas.EventWorkload {
 	begun := map[schemas.ComponentID]schemas.EventWorkload{}
 	forecasts := map[schemas.ComponentID]*schemas.Usual{}
-	for _, w := range known {
+	for _, w := range Planned(e) {
 		forecasts[w.ID()] = w.Usual
 		if !w.Since.IsZero() {
 			begun[w.ID()] = w
@@ -122,19 +95,25 @@ func (p Planner) planAll(e *schemas.ScalingEvent, known []schemas.EventWorkload,
 	granted := make([]int32, len(workloads))
 	for i := range workloads {
 		w := &workloads[i]
-		out[i] = measure(e, w, begun[w.ID], forecasts[w.ID], now)
-		limit(e, w, &out[i], begun[w.ID].Floor)
-		granted[i] = begun[w.ID].Floor
+		last := begun[w.ID]
+		out[i] = measure(e, w, last, forecasts[w.ID], now)
+		ask(&e.Spec, &out[i])
+		limit(&e.Spec, w, &out[i], &last)
+		granted[i] = last.Floor
 	}
 	share(workloads, out, granted)
 	for i := range out {
 		w, x := &workloads[i], &out[i]
-		if x.Since.IsZero() && begins(&e.Spec, x, w, now) {
+		// Nothing is measured of a workload that is missing.
+		if x.Since.IsZero() && !(w.Uncertain && w.Fixed) && begins(&e.Spec, x, w, now) {
 			x.Since = now
 		}
 		checkPace(w, x, now)
+		checkOrder(w, x, now)
+		observe(e, w, x, now)
 		p.count(e, w, x, now)
 	}
+	shorten(out)
 	return out
 }
 
@@ -153,20 +132,19 @@ func measure(e *schemas.ScalingEvent, w *Workload, begun schemas.EventWorkload, 
 		return x
 	}
 	x.Before, x.ReadyBy, x.Usual = w.Replicas, readyBy(e, w.Policy.LeadTime), cmp.Or(w.Usual, last)
-	if w.Base < w.Replicas {
+	if e.Spec.TimesCurrent > 0 && w.Base < w.Replicas {
 		x.Base = w.Base
 	}
 	return x
 }
 
-// limit sets the floor that the event asks for, within the limits of the workload alone. Granted is the floor
-// that it has had so far.
-func limit(e *schemas.ScalingEvent, w *Workload, x *schemas.EventWorkload, granted int32) {
-	switch spec := &e.Spec; {
+// ask sets the floor that the event asks for.
+func ask(spec *schemas.EventSpec, x *schemas.EventWorkload) {
+	switch {
 	case spec.Keep:
 		x.Floor = x.Before
 	case spec.TimesCurrent > 0:
-		x.Floor = sizing.Ceil(spec.TimesCurrent*float64(cmp.Or(x.Base, x.Before)), 1)
+		x.Floor = max(x.Before, sizing.Ceil(spec.TimesCurrent*float64(cmp.Or(x.Base, x.Before)), 1))
 	case spec.Replicas > 0:
 		x.Floor = spec.Replicas
 	case x.Usual != nil:
@@ -175,20 +153,45 @@ func limit(e *schemas.ScalingEvent, w *Workload, x *schemas.EventWorkload, grant
 		block(x, NoForecast, "It has no forecast to multiply. The command explain says why. Events with timesCurrent or replicas need none.", "")
 	}
 	x.Asked = max(x.Floor, x.Before)
-	if w.Barred != nil && w.Uncertain && granted > 0 {
-		x.Floor = min(x.Floor, granted)
+}
+
+// limit lowers the floor to the limits of the workload alone. Last is its last plan, if its ramp has begun.
+func limit(spec *schemas.EventSpec, w *Workload, x, last *schemas.EventWorkload) {
+	barred := w.barredFrom(spec)
+	switch {
+	case w.Uncertain:
+		x.Obstacles = append(x.Obstacles, *barred)
+		x.Floor = min(x.Floor, last.Floor)
+		return
+	case w.Fixed:
+		limitFixed(w, x, last)
 		return
 	}
-	if most := w.Policy.MaxReplicas; x.Floor > most && !w.Uncertain {
+	if most := w.Policy.MaxReplicas; x.Floor > most {
 		block(x, MaxReplicas, fmt.Sprintf("It needs %d pods, but its maxReplicas is %d.", x.Floor, most), w.RaiseMax(x.Floor))
 		x.Floor = most
 	}
-	if w.Barred != nil {
-		x.Obstacles, x.Floor = slices.Insert(x.Obstacles, 0, *w.Barred), 0
+	if barred != nil {
+		x.Obstacles = slices.Insert(x.Obstacles, 0, *barred)
+		x.Floor = 0
 	}
-	if room := max(w.Existing, granted); w.ClusterFull && x.Floor > room {
+	if room := max(w.existing(), last.Floor, x.Before); w.ClusterFull && x.Floor > room {
 		block(x, ClusterFull, "The cluster is full: a pod that requests no more has waited for a node for a long time. Add nodes.", "")
 		x.Floor = room
+	}
+}
+
+// limitFixed is [limit] for a workload without an autoscaler. It keeps its pods in any mode, but gets no more.
+func limitFixed(w *Workload, x, last *schemas.EventWorkload) {
+	const lost = "Its autoscaler is gone. The floor returns as soon as there is one again."
+	wasLost := slices.ContainsFunc(last.Obstacles, func(o schemas.EventObstacle) bool { return o.Reason == NoAutoscaler })
+	switch {
+	case last.Floor > 0 && (last.MinReplicas > 0 || wasLost):
+		block(x, NoAutoscaler, lost, "")
+		x.Floor = min(x.Floor, last.Floor)
+	case x.Floor > w.Replicas:
+		block(x, NoAutoscaler, fmt.Sprintf("It has no autoscaler that could hold a floor, and stays at %s.", sizing.Count(w.Replicas, "pod")), "")
+		x.Floor = 0
 	}
 }
 
@@ -203,10 +206,10 @@ func share(workloads []Workload, out []schemas.EventWorkload, granted []int32) {
 	first, has := make([]int32, len(out)), make([]int32, len(out))
 	for i := range out {
 		w := &workloads[i]
-		first[i] = max(w.Existing, min(granted[i], out[i].Floor))
+		first[i] = max(w.existing(), min(granted[i], out[i].Floor))
 		has[i] = first[i]
 		if w.Quota != nil {
-			w.Quota.Take(first[i] - w.Existing)
+			w.Quota.Take(first[i] - w.existing())
 		}
 	}
 	for round := int32(1); round <= rounds; round++ {
@@ -224,7 +227,7 @@ func share(workloads []Workload, out []schemas.EventWorkload, granted []int32) {
 		if q, x := workloads[i].Quota, &out[i]; q != nil && has[i] < x.Floor {
 			_, why := q.Left()
 			block(x, Quota, fmt.Sprintf("There is room for %d of its %d pods: %s.", has[i], x.Floor, why), "")
-			x.Floor = has[i]
+			x.Floor = max(has[i], min(x.Floor, x.Before)) // the workload asks for these pods anyway
 		}
 	}
 }
@@ -236,7 +239,7 @@ func (p Planner) count(e *schemas.ScalingEvent, w *Workload, x *schemas.EventWor
 	added := float64(max(0, x.Floor-x.Before))
 	cores, gib := added*w.Requests[schemas.CPU], added*w.Requests[schemas.Memory]/(1<<30)
 	// A pod of a ramp is there for half of it, on average.
-	first := latest(cmp.Or(x.Since, now), x.ReadyBy.Add(-rampUp(&e.Spec)))
+	first := latest(cmp.Or(x.Since, now), rampStart(&e.Spec, w, x))
 	_, end := Period(e)
 	lasts := end.Sub(first) - max(0, x.ReadyBy.Sub(first))/2 + time.Duration(e.Spec.RampDown)/2
 	x.AddedCores, x.AddedMemoryGiB = rounded(cores), rounded(gib)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -44,14 +45,41 @@ func rampUp(spec *schemas.EventSpec) time.Duration {
 // readyBy returns the time at which the ramp of a workload must end.
 func readyBy(e *schemas.ScalingEvent, leadTime time.Duration) time.Time {
 	start, _ := Period(e)
-	if e.Spec.Start == "" || e.Spec.Keep {
+	if e.Spec.Start == "" {
 		return start.Add(rampUp(&e.Spec))
+	}
+	if e.Spec.Keep { // so that it takes over from an event that ends at its start
+		return start.Add(-handOver)
 	}
 	node := defaultNodeStartup
 	if e.Spec.NodeStartup != nil {
 		node = time.Duration(*e.Spec.NodeStartup)
 	}
 	return start.Add(-handOver - node - leadTime).Truncate(time.Second)
+}
+
+// longestOrderedStart limits how much earlier the ramp of a workload begins because it starts its pods one by one.
+const longestOrderedStart = 6 * time.Hour
+
+// orderedStart returns the time between the first and the last start of the pods that a workload adds one by one.
+func orderedStart(w *Workload, x *schemas.EventWorkload) time.Duration {
+	if !w.OneByOne {
+		return 0
+	}
+	return time.Duration(max(0, x.Floor-x.Before-1)) * w.Policy.LeadTime
+}
+
+// rampStart returns the time at which the ramp of a workload must begin, unless its scale-up policies need longer.
+func rampStart(spec *schemas.EventSpec, w *Workload, x *schemas.EventWorkload) time.Time {
+	return x.ReadyBy.Add(-max(rampUp(spec), min(orderedStart(w, x), longestOrderedStart)))
+}
+
+// checkOrder notes if a workload that starts its pods one by one cannot have them in time.
+func checkOrder(w *Workload, x *schemas.EventWorkload, now time.Time) {
+	left := min(x.ReadyBy.Sub(cmp.Or(x.Since, now)), longestOrderedStart)
+	if needed := orderedStart(w, x); needed > max(0, left)+handOver && w.Ready < x.Floor {
+		block(x, OrderedStart, fmt.Sprintf("It starts its pods one by one, so the %d further ones take about %s.", x.Floor-x.Before, (needed+w.Policy.LeadTime).Round(time.Minute)), "")
+	}
 }
 
 func phase(spec *schemas.EventSpec, s *schemas.EventStatus, now time.Time) schemas.EventPhase {
@@ -73,10 +101,9 @@ func phase(spec *schemas.EventSpec, s *schemas.EventStatus, now time.Time) schem
 // begins reports whether the ramp of a workload is due. An event without a start begins at once, also if the
 // clock of the API server is ahead.
 func begins(spec *schemas.EventSpec, x *schemas.EventWorkload, w *Workload, now time.Time) bool {
-	if spec.Start == "" || !now.Before(x.ReadyBy.Add(-rampUp(spec))) {
+	if spec.Start == "" || !now.Before(rampStart(spec, w, x)) {
 		return true
 	}
-	// The first step of a scale-up policy takes the floor only to the pods that are there.
 	return x.Floor > w.Replicas && paced(x, &w.Policy, now) >= max(1, w.Replicas)
 }
 
@@ -93,39 +120,48 @@ func paced(x *schemas.EventWorkload, p *schemas.Policy, now time.Time) int32 {
 // checkPace notes if the scale-up policies of a workload do not let it reach its floor in time.
 func checkPace(w *Workload, x *schemas.EventWorkload, now time.Time) {
 	l := w.Policy.ScaleUp
-	if l == nil || x.Floor <= w.Policy.MinReplicas {
+	from := max(x.Before, w.Policy.MinReplicas)
+	if l == nil || x.Floor <= max(from, w.MinReplicas) {
 		return
 	}
-	if sizing.StepUp(l, x.Before) == x.Before {
-		block(x, ScaleUpPolicy, "The behavior.scaleUp of its autoscaler is disabled, so its floor cannot rise.", "")
-		x.Floor = 0
+	if sizing.StepUp(l, from) == from {
+		block(x, ScaleUpPolicy, "The behavior.scaleUp of its autoscaler is disabled, so it keeps its pods, and gets no more.", "")
+		x.Floor = from
 		return
 	}
 	left := min(max(0, x.ReadyBy.Sub(cmp.Or(x.Since, now))), sizing.LongestRamp)
-	reached := x.Before
-	for steps := 1 + int32(left/time.Second)/l.PeriodSeconds; steps > 0 && reached < x.Floor; steps-- {
-		reached = sizing.StepUp(l, reached)
+	reached := floor.Reach(l, from, x.Floor, left)
+	if !x.Since.IsZero() && now.After(latest(x.Since, x.ReadyBy).Add(creating)) { // by now, it can be observed
+		reached = w.MinReplicas
 	}
-	if reached < x.Floor {
+	if reached < x.Floor && w.Refusal == "" {
 		block(x, ScaleUpPolicy, fmt.Sprintf("The behavior.scaleUp of its autoscaler allows only %d of its %d pods in time. The others follow at that pace.", reached, x.Floor), "")
 	}
 }
 
 // Floor returns the floor of a workload of a planned event at an instant, or 0 for none.
-func Floor(e *schemas.ScalingEvent, x *schemas.EventWorkload, p *schemas.Policy, now time.Time) int32 {
+func Floor(e *schemas.ScalingEvent, w *Workload, x *schemas.EventWorkload, now time.Time) int32 {
 	end := e.Status.End
 	switch {
 	case x.Since.IsZero() || x.Floor == 0 || !now.Before(Released(e)):
 		return 0
 	case !now.Before(end):
-		return x.Floor - due(x, x.Floor-p.MinReplicas, end, Released(e), now)
+		return x.Floor - due(x, x.Floor-w.Policy.MinReplicas, end, Released(e), now)
+	}
+	return rising(e, w, x, now)
+}
+
+// rising returns the floor of a workload at an instant between the beginning of its ramp and the end of the event.
+func rising(e *schemas.ScalingEvent, w *Workload, x *schemas.EventWorkload, now time.Time) int32 {
+	if w.OneByOne { // which spreads its starts itself
+		return x.Floor
 	}
 	from := min(x.Before, x.Floor)
 	ramp := from + due(x, x.Floor-from, latest(x.Since, x.ReadyBy.Add(-rampUp(&e.Spec))), x.ReadyBy, now)
 	if e.Spec.Start == "" {
 		return ramp
 	}
-	return max(ramp, paced(x, p, now))
+	return max(ramp, paced(x, &w.Policy, now))
 }
 
 // due returns how many of some pods are due at an instant if they are spread over a period. Each workload has

@@ -1,6 +1,7 @@
 package event
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -148,13 +149,14 @@ func Observe(s *schemas.EventStatus, peaks map[schemas.ComponentID]float64) {
 // Restrict returns an event as somebody sees it who may know only of some namespaces. It reports false if
 // the event concerns none of them.
 func Restrict(e schemas.ScalingEvent, visible func(namespace string) bool) (schemas.ScalingEvent, bool) {
-	all := len(e.Status.Workloads)
+	all, spec := len(e.Status.Workloads), *cmp.Or(e.Status.Accepted, &e.Spec)
+	e.Status.Accepted = nil // which names namespaces, too
 	e.Status.Warnings = visibleWarnings(&e, visible)
 	e.Spec.Namespaces = slices.DeleteFunc(slices.Clone(e.Spec.Namespaces), func(name string) bool { return !visible(name) })
 	e.Status.Workloads = slices.DeleteFunc(slices.Clone(e.Status.Workloads), func(w schemas.EventWorkload) bool { return !visible(w.Namespace) })
 	if len(e.Status.Workloads) < all && e.Status.Phase != schemas.EventInvalid {
 		observed := e.Status.Verdict != ""
-		Summarize(&e.Spec, &e.Status, e.Created)
+		Summarize(&spec, &e.Status, e.Created)
 		if !observed { // a status of release 0.3.0 must stay recognizable
 			e.Status.Verdict = ""
 		}

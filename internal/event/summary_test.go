@@ -13,7 +13,15 @@ import (
 var noon = time.Date(2026, 11, 27, 12, 0, 0, 0, time.UTC)
 
 func workload(namespace string, ready int32) event.Workload {
-	return event.Workload{ID: schemas.ComponentID{Namespace: namespace, Service: "web", Component: "web"}, Replicas: 2, Base: 2, Ready: ready, Policy: schemas.DefaultPolicy()}
+	policy := schemas.DefaultPolicy()
+	policy.Mode = schemas.Auto
+	return event.Workload{ID: schemas.ComponentID{Namespace: namespace, Service: "web", Component: "web"}, Replicas: 2, Ready: ready, Policy: policy}
+}
+
+func plan(e *schemas.ScalingEvent, workloads []event.Workload, now time.Time) schemas.EventStatus {
+	s := event.Planner{}.Plan(e, workloads, now)
+	event.Summarize(&e.Spec, &s, now)
+	return s
 }
 
 func failover() schemas.ScalingEvent {
@@ -23,7 +31,7 @@ func failover() schemas.ScalingEvent {
 func TestPodsAreReadyOnlyWhenEachWorkloadHasItsOwn(t *testing.T) {
 	for want, ready := range map[string][2]int32{"9/10 False": {4, 9}, "10/10 True": {5, 6}} {
 		e := failover()
-		s := event.Planner{}.Plan(&e, []event.Workload{workload("bank", ready[0]), workload("shop", ready[1])}, noon)
+		s := plan(&e, []event.Workload{workload("bank", ready[0]), workload("shop", ready[1])}, noon)
 		if got := s.Pods + " " + s.Conditions[1].Status; got != want || s.Conditions[1].Type != event.PodsReady {
 			t.Errorf("with %v Ready pods, the status has %s, want %s", ready, got, want)
 		}
@@ -33,7 +41,7 @@ func TestPodsAreReadyOnlyWhenEachWorkloadHasItsOwn(t *testing.T) {
 func TestARestrictedEventTellsNothingOfOtherNamespaces(t *testing.T) {
 	e, bank := failover(), workload("bank", 2)
 	bank.Barred = &schemas.EventObstacle{Reason: "Paused"}
-	e.Status = event.Planner{}.Plan(&e, []event.Workload{bank, workload("shop", 5)}, noon)
+	e.Status = plan(&e, []event.Workload{bank, workload("shop", 5)}, noon)
 	seen, visible := event.Restrict(e, func(namespace string) bool { return namespace == "shop" })
 	text, err := json.Marshal(seen)
 	if err != nil || !visible || seen.Status.Pods != "5/5" || strings.Contains(string(text), "bank") || strings.Contains(string(text), "Paused") {

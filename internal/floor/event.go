@@ -3,6 +3,7 @@ package floor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,23 +18,83 @@ type Event struct {
 	Until time.Time
 	// Name is the namespace and the name of the event.
 	Name string
-	// Before is the number of pods that the workload had before any event raised it.
+	// Before is the number of pods that the event has started from.
 	Before int32
+	// InShadow means that the floor also holds in mode Shadow.
+	InShadow bool
+	// Below are the lower floors of other events that outlast this one. Any writer goes straight on to the next.
+	Below []Event
 }
 
-const eventLayout = "%d until %s for %s (%d pods before)"
-
-// String formats the floor for an annotation. It is empty for the zero value.
-func (e Event) String() string {
-	if e.Replicas == 0 {
-		return ""
+// Highest returns the highest of some floors, with those below it that can still count.
+func Highest(events []Event) Event {
+	events = slices.SortedFunc(slices.Values(events), func(a, b Event) int {
+		return cmp.Or(cmp.Compare(b.Replicas, a.Replicas), b.Until.Compare(a.Until), cmp.Compare(a.Name, b.Name))
+	})
+	var needed []Event
+	for _, e := range events {
+		covers := func(higher Event) bool { return !higher.Until.Before(e.Until) && (higher.InShadow || !e.InShadow) }
+		if e.Replicas > 0 && !slices.ContainsFunc(needed, covers) {
+			needed = append(needed, e)
+		}
 	}
-	return fmt.Sprintf(eventLayout, e.Replicas, e.Until.UTC().Format(time.RFC3339), e.Name, e.Before)
+	if needed == nil {
+		return Event{}
+	}
+	highest := needed[0]
+	highest.Below = needed[1:]
+	return highest
 }
 
-// ParseEvent reads an annotation. One that it cannot read is no floor.
+// All returns the floor and those below it, one by one.
+func (e Event) All() []Event {
+	if e.Replicas == 0 {
+		return nil
+	}
+	below := e.Below
+	e.Below = nil
+	return append([]Event{e}, below...)
+}
+
+// without returns the highest of the floors that have not ended.
+func (e Event) without(ended func(Event) bool) Event {
+	return Highest(slices.DeleteFunc(e.All(), ended))
+}
+
+// The form of an annotation. Release 0.3.0 reads only the first floor, without its suffix.
+const (
+	eventLayout    = "%d until %s for %s (%d pods before)"
+	inShadowSuffix = " also in Shadow"
+	eventSeparator = "; "
+)
+
+// String formats the floors for an annotation. It is empty for the zero value.
+func (e Event) String() string {
+	var texts []string
+	for _, x := range e.All() {
+		text := fmt.Sprintf(eventLayout, x.Replicas, x.Until.UTC().Format(time.RFC3339), x.Name, x.Before)
+		if x.InShadow {
+			text += inShadowSuffix
+		}
+		texts = append(texts, text)
+	}
+	return strings.Join(texts, eventSeparator)
+}
+
+// mostEvents limits the floors that are read from one annotation.
+const mostEvents = 100
+
+// ParseEvent reads an annotation. A floor that it cannot read is none.
 func ParseEvent(text string) Event {
-	var e Event
+	var all []Event
+	for _, part := range strings.SplitN(text, eventSeparator, mostEvents) {
+		all = append(all, parseOne(part))
+	}
+	return Highest(all)
+}
+
+func parseOne(text string) Event {
+	e := Event{InShadow: strings.HasSuffix(text, inShadowSuffix)}
 	var until string
 	_, err := fmt.Sscanf(text, eventLayout, &e.Replicas, &until, &e.Name, &e.Before)
 	if err != nil || e.Replicas <= 0 || e.Before < 0 || strings.Trim(e.Name, "abcdefghijklmnopqrstuvwxyz0123456789-./") != "" {
@@ -54,6 +115,19 @@ func (r *Record) Replicas(maxReplicas int32) int32 {
 // Unplanned reports whether the record is only that of an event, and has no decision.
 func (r *Record) Unplanned() bool { return r.Event.Replicas > 0 && r.Event.Until.Equal(r.Expires) }
 
+// inShadow turns the removal of a record in mode Shadow into a tick, if an event includes that mode. The plan and
+// the floors of the other events go.
+func (r Record) inShadow(in Intent, now time.Time) (Record, Intent) {
+	included := r.Event.without(func(e Event) bool { return !e.InShadow || !now.Before(e.Until) })
+	if included.Replicas == 0 || r.Owned {
+		return r, in
+	}
+	r.Event = included
+	r.Plan = Plan{Floors: schemas.Moves{{}}, Expires: included.Until}
+	in.Action, in.Why = Tick, ""
+	return r, in
+}
+
 // scheduled returns the record with the event floor that holds at an instant, and reports whether that is
 // another one than before. Under an event, a plan that has expired is replaced by an empty one, which lasts
 // as long as the event.
@@ -63,14 +137,9 @@ func (r Record) scheduled(in *Intent, now time.Time) (Record, bool) {
 		r.Event, r.Expires = Event{}, time.Time{}
 	}
 	if in.Action == Schedule {
-		r.Event = in.Event
-		if min(r.Event.Replicas, r.MaxReplicas) <= r.ownMinimum() {
-			r.Event = Event{}
-		}
+		r.Event = in.Event.without(func(e Event) bool { return min(e.Replicas, r.MaxReplicas) <= r.ownMinimum() })
 	}
-	if !now.Before(r.Event.Until) {
-		r.Event = Event{}
-	}
+	r.Event = r.Event.without(func(e Event) bool { return !now.Before(e.Until) })
 	if unplanned && !r.Event.Until.Equal(before.Until) { // an empty plan ends with its event
 		r.Expires = time.Time{}
 	}
@@ -78,7 +147,7 @@ func (r Record) scheduled(in *Intent, now time.Time) (Record, bool) {
 		return r, before.Replicas > 0
 	}
 	if in.Action == Schedule {
-		r.Component, r.Workload = in.Component, r.ScaleTarget
+		r.Component, r.Workload = cmp.Or(in.Component, r.Component), r.ScaleTarget
 		r.Installation = cmp.Or(in.Installation, r.Installation)
 	}
 	if now.Before(r.Expires) {

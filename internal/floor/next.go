@@ -31,6 +31,7 @@ type Intent struct {
 	Action       Action
 	Installation string // of the writer; without one, it may change every record
 	Why          string // the reason for a release
+	InShadow     bool   // that reason is the mode Shadow, in which an event may keep its floor
 
 	Decision *schemas.Decision
 	// Workload is the [Autoscaler.ScaleTarget] that the decision is about. It may be empty.
@@ -47,6 +48,7 @@ type Intent struct {
 	// Pods are the replicas of the workload, or 0 if they are unknown. Arrival is the time at which the
 	// autoscaler gets the result, if that is later than the time of the intent. Both matter only for a [Pace].
 	Pods    int32
+	Steady  bool // the autoscaler has not changed them for a period of its scale-up policies
 	Arrival time.Time
 }
 
@@ -72,6 +74,9 @@ func Next(r Record, in Intent, now time.Time) (Record, Outcome) {
 		return r, Outcome{Untouched: in.Action == Expire}
 	case r.foreign(&in, now):
 		return r, Outcome{Untouched: true, Foreign: true}
+	}
+	if in.InShadow {
+		r, in = r.inShadow(in, now)
 	}
 	if next, out, over := r.end(&in); over {
 		return next, out

@@ -43,6 +43,19 @@ func (p *Pace) Step(l *schemas.ScaleUpLimit, present, desired, pods int32, now t
 	return min(desired, ceiling)
 }
 
+// Reach returns the floor that an event's writes reach within a time, from the pods of a steady workload.
+func Reach(l *schemas.ScaleUpLimit, pods, desired int32, within time.Duration) int32 {
+	var p Pace
+	for at := time.Unix(0, 0); at.Sub(time.Unix(0, 0)) <= within; at = p.Until {
+		next := p.Step(l, pods, desired, pods, at)
+		if next == pods || next == desired {
+			return next
+		}
+		pods = next
+	}
+	return pods
+}
+
 // String spells the pace for an annotation. It is empty for the zero value.
 func (p Pace) String() string {
 	if p.Until.IsZero() {
@@ -96,7 +109,12 @@ func (r *Record) pace(in *Intent, now time.Time) {
 		now = in.Arrival
 	}
 	present := max(int32(f.Live), r.ownMinimum())
-	f.Desired = Value(r.Pace.Step(r.ScaleUp, present, int32(f.Desired), in.Pods, now))
+	pods := in.Pods
+	if in.Steady && r.Event.Replicas > 0 { // an event takes the step that the autoscaler itself could take now
+		pods = sizing.StepUp(r.ScaleUp, pods)
+	}
+	kept := min(r.Event.Replicas, int32(f.Desired), in.Pods) // and keeps the pods that run, whatever the policies allow
+	f.Desired = Value(max(kept, r.Pace.Step(r.ScaleUp, present, int32(f.Desired), pods, now)))
 	if f.Desired == 0 { // it may have been absent
 		f.Desired = f.Own
 	}

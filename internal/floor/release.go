@@ -57,7 +57,7 @@ func IntentFor(reason, conflict string, otherwise Action) Intent {
 	case reason == OnlyTuning:
 		return Intent{Action: Untune}
 	case reason != "":
-		return Intent{Action: Remove, Why: reason}
+		return Intent{Action: Remove, Why: reason, InShadow: conflict == "" && reason == Facts{Mode: schemas.Shadow}.Reason()}
 	}
 	return Intent{Action: otherwise}
 }

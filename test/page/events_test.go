@@ -52,6 +52,7 @@ func (*events) Check(_ context.Context, e schemas.ScalingEvent) (schemas.Scaling
 		workloads = append(workloads, w)
 	}
 	e.Status = event.Planner{CoreHour: .05, Currency: "EUR"}.Plan(&e, workloads, noon)
+	event.Summarize(&e.Spec, &e.Status, noon)
 	return e, nil
 }
 

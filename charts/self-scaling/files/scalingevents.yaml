@@ -197,6 +197,121 @@ spec:
           status:
             description: The check of the event, its progress and its result.
             properties:
+              accepted:
+                description: The last valid spec of an event that has begun. It is
+                  carried out while an edit is invalid.
+                properties:
+                  duration:
+                    description: How long the pods stay from the start on, such as
+                      3h. It is at most 168h.
+                    maxLength: 32
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                  includeShadow:
+                    description: Also raise the floors of workloads in mode Shadow,
+                      for this event only. Mode Off, a pause and readOnly still win.
+                    type: boolean
+                  keep:
+                    description: Keep the pods that each workload has when the event
+                      begins, so that none is scaled down.
+                    type: boolean
+                  namespaces:
+                    description: The namespaces of the workloads. Only an event in
+                      the namespace of the installation may name others than its own,
+                      and it selects in all namespaces if it names none.
+                    items:
+                      type: string
+                    maxItems: 200
+                    type: array
+                  nodeStartup:
+                    description: How long a pod may have to wait for a new node. The
+                      ramp ends so much earlier. The default is 3m.
+                    maxLength: 32
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                  rampDown:
+                    description: The time after the end over which the floors fall.
+                      The default is 0s.
+                    maxLength: 32
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                  rampUp:
+                    description: The time over which the starts of the pods are spread.
+                      The default is 10m, or 0s for an event without a start.
+                    maxLength: 32
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    type: string
+                  replicas:
+                    description: Give each workload at least this number of pods.
+                    format: int32
+                    maximum: 100000
+                    minimum: 1
+                    type: integer
+                  selector:
+                    description: Selects workloads by the labels of their autoscaler
+                      or of the workload itself. The empty selector {} selects all.
+                    properties:
+                      matchExpressions:
+                        description: Further requirements, which must all be met.
+                        items:
+                          properties:
+                            key:
+                              description: The name of the label.
+                              type: string
+                            operator:
+                              description: How the label is compared.
+                              enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                              type: string
+                            values:
+                              description: The values for In and NotIn.
+                              items:
+                                type: string
+                              type: array
+                          required:
+                          - key
+                          - operator
+                          type: object
+                        maxItems: 50
+                        type: array
+                      matchLabels:
+                        additionalProperties:
+                          type: string
+                        description: Labels that must have these values.
+                        type: object
+                    type: object
+                  start:
+                    description: When the pods must be Ready, such as 2026-11-27T20:00
+                      together with timeZone, or 2026-11-27T19:00:00Z. Without it,
+                      the event starts when it is created.
+                    maxLength: 35
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[-+][0-9]{2}:[0-9]{2})?$
+                    type: string
+                  timeZone:
+                    description: The time zone of start, such as Europe/Madrid. If
+                      start has an offset, the two must agree.
+                    maxLength: 64
+                    type: string
+                  times:
+                    description: Give each workload the pods for this multiple of
+                      the load that is forecast, such as 2.5. The highest forecast
+                      within the event counts.
+                    maximum: 100
+                    minimum: 1
+                    type: number
+                  timesCurrent:
+                    description: Give each workload this multiple of the pods that
+                      it has when the ramp begins, such as 1.5. It needs no forecast.
+                    maximum: 100
+                    minimum: 1
+                    type: number
+                required:
+                - selector
+                - duration
+                type: object
               amount:
                 description: What the event asks for, in words.
                 type: string
@@ -480,6 +595,11 @@ spec:
                           type: number
                         resource:
                           description: The resource that needs the most pods.
+                          type: string
+                        until:
+                          description: The end of the forecast. Later times count
+                            like the same time of its last day.
+                          format: date-time
                           type: string
                         usage:
                           description: The highest usage that is expected in a quarter

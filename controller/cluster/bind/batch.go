@@ -32,7 +32,9 @@ type job struct {
 	err error
 }
 
-func (j *job) key() string { return j.before.Object.GetNamespace() + "/" + j.before.String() }
+func (j *job) key() string { return keyOf(j.before) }
+
+func keyOf(a *cluster.Autoscaler) string { return a.Object.GetNamespace() + "/" + a.String() }
 
 // marked returns the autoscalers with an annotation of self-scaling, or with a claim that a
 // replacement has left. It ignores the HPA of a ScaledObject, to which KEDA copies the annotations.

@@ -52,9 +52,9 @@ func (k *Keeper) apply(ctx context.Context, jobs []*job, now time.Time, wished w
 	k.records.prune(now)
 	var waiting []error
 	jobs = slices.DeleteFunc(jobs, func(j *job) bool {
-		err := k.records.waits(j.key(), now)
-		waiting = append(waiting, err)
-		return err != nil
+		j.err = k.records.waits(j.key(), now)
+		waiting = append(waiting, j.err)
+		return j.err != nil
 	})
 	done, err := work(ctx, k.client, jobs, now, wished)
 	for _, j := range jobs {

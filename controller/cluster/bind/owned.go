@@ -76,7 +76,7 @@ func (w *Writer) bindOwned(ctx context.Context, c *cluster.Component, k *framewo
 		a = &cluster.Autoscaler{Resource: cluster.HPAResource, Object: whole}
 	}
 	target := loan.Target.Live(whole)
-	status := w.carryOut(ctx, a, k.Now, wish{floor.Intent{Action: floor.Decide, Decision: d, OwnedTarget: &target}, whole})
+	status := w.carryOut(ctx, a, k.Now, wish{Intent: floor.Intent{Action: floor.Decide, Decision: d, OwnedTarget: &target}, whole: whole})
 	if apierrors.IsAlreadyExists(status.Err()) || status.IsSuccess() && !a.Owned() {
 		return framework.NewStatus(framework.Rejected, schemas.TargetNotScalable, a.String()+" already exists, and self-scaling did not create it for this workload")
 	}

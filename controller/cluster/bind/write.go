@@ -24,6 +24,8 @@ import (
 type wish struct {
 	floor.Intent
 	whole *unstructured.Unstructured // with a decision, the autoscaler that self-scaling creates
+	// dryRun means that the API server only checks the first patch.
+	dryRun bool
 }
 
 // request is the next request for an autoscaler.
@@ -32,6 +34,7 @@ type request struct {
 	record floor.Record
 	create *unstructured.Unstructured
 	patch  map[string]any
+	dryRun bool
 }
 
 func (q *request) due() bool { return q.Deleted || q.create != nil || q.patch != nil }
@@ -48,7 +51,7 @@ func (q *request) rise() loan.Value {
 func plan(a *cluster.Autoscaler, w wish, now time.Time) request {
 	before, stored := read(a)
 	r, out := floor.Next(before, w.Intent, now)
-	q := request{Outcome: out, record: r}
+	q := request{Outcome: out, record: r, dryRun: w.dryRun}
 	if out.Untouched || out.Deleted {
 		return q
 	}
@@ -159,6 +162,9 @@ func (s *sender) send(ctx context.Context, objects dynamic.ResourceInterface, o 
 		return nil, err
 	}
 	options := metav1.PatchOptions{FieldManager: cluster.FieldManager}
+	if q.dryRun {
+		options.DryRun = []string{metav1.DryRunAll}
+	}
 	if !q.record.Changes() || s.unadmitted.Load() {
 		options.FieldValidation = pastWebhook
 	}
@@ -188,7 +194,9 @@ func (s *sender) write(ctx context.Context, client *cluster.Client, a *cluster.A
 		w.Installation = client.Installation
 		q := plan(a, w, now)
 		if q.record.ScaleUp != nil && q.rise() > 0 {
-			w.Pods = currentPods(ctx, client, a)
+			pods, scaled := currentPods(ctx, client, a)
+			w.Steady = pods > 0 && pods >= w.Pods && now.Sub(scaled) >= time.Duration(q.record.ScaleUp.PeriodSeconds)*time.Second
+			w.Pods = max(w.Pods, pods)
 			q = plan(a, w, now)
 		}
 		if !q.due() {
@@ -216,7 +224,7 @@ func (s *sender) write(ctx context.Context, client *cluster.Client, a *cluster.A
 		case err != nil:
 			return done, cluster.Error("write "+name, err)
 		}
-		if a.Object = o; w.whole != nil && (!done.Untouched || !a.Owned()) { // one request does all, and only to ours
+		if a.Object = o; w.dryRun && !done.Untouched || w.whole != nil && (!done.Untouched || !a.Owned()) { // one request does all, and only to ours
 			return done, nil
 		}
 	}

@@ -423,6 +423,7 @@ func (s *Server) serve(r *http.Request) (any, error) {
 		return s.page(gvr, kind, namespace, r)
 	}
 	s.dry = r.URL.Query().Get("dryRun") == metav1.DryRunAll
+	defer func() { s.dry = false }()
 	manager := r.URL.Query().Get("fieldManager")
 	if r.Method != http.MethodGet && !s.dry {
 		name := ""

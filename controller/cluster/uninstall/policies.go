@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/controller/internal/events"
+	"github.com/self-scaling/self-scaling/controller/internal/eventcluster"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -58,5 +58,5 @@ func Forget(ctx context.Context, client *cluster.Client, namespaces ...string) e
 
 // ForgetEvents is [Forget] for the ScalingEvents that have not ended.
 func ForgetEvents(ctx context.Context, client *cluster.Client, namespaces ...string) error {
-	return events.Forget(ctx, client, namespaces)
+	return eventcluster.Forget(ctx, client, namespaces)
 }

@@ -23,7 +23,19 @@ type answers struct {
 	peaks     map[string]map[schemas.ComponentID]float64
 }
 
-func resultKey(o *object) string { return o.String() + " " + o.Status.End.Format(time.RFC3339) }
+func resultKey(e *schemas.ScalingEvent) string {
+	return event.Key(e) + " " + e.Status.End.Format(time.RFC3339)
+}
+
+// add asks for the forecasts that an event can still use.
+func (q *questions) add(f *fleet, e *schemas.ScalingEvent) {
+	for i := range e.Status.Workloads {
+		x := &e.Status.Workloads[i]
+		if w := f.find(x.ID()); w != nil && (x.Since.IsZero() || x.Usual == nil) {
+			q.forecasts[askOf(e, x.ID())] = w
+		}
+	}
+}
 
 // reader reads the store beside the turns of a [Runner], so that a store which hangs delays no floor.
 type reader struct {
@@ -40,6 +52,26 @@ const (
 	// storeTimeout limits one reading.
 	storeTimeout = time.Minute
 )
+
+// read answers the questions of the turns until ctx ends.
+func (r *Runner) read(ctx context.Context, kick func()) {
+	failed := false
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case q := <-r.reader.asked:
+			news, err := r.reader.answer(ctx, &r.installation, q)
+			if err != nil && !failed && ctx.Err() == nil {
+				r.Log.Warn("events go on with the forecasts that they have, because the store cannot be read", "error", err)
+			}
+			failed = err != nil
+			if news {
+				kick()
+			}
+		}
+	}
+}
 
 func (r *reader) answers() answers {
 	r.mu.Lock()

@@ -16,13 +16,15 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	clocktesting "k8s.io/utils/clock/testing"
 
-	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 	"github.com/self-scaling/self-scaling/controller/cluster/clustertest"
+	"github.com/self-scaling/self-scaling/controller/internal/eventcluster"
 	"github.com/self-scaling/self-scaling/controller/internal/workloads"
+	"github.com/self-scaling/self-scaling/internal/event"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/columnar"
+	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/artifact/membucket"
 	stored "github.com/self-scaling/self-scaling/store/forecasts"
@@ -37,7 +39,10 @@ type world struct {
 	server  *clustertest.Server
 	clock   *clocktesting.FakePassiveClock
 	store   *artifact.Store
+	client  *cluster.Client
 	options Options
+	// namespaces are those that the installation watches.
+	namespaces []string
 }
 
 func check(t *testing.T, err error) {
@@ -53,9 +58,19 @@ func newWorld(t *testing.T, manifests ...string) *world {
 	client, err := cluster.NewClient(w.server.Config())
 	check(t, err)
 	client.Installation = "home"
-	w.options = Options{Source: workloads.NewSource(workloads.Options{Client: client, Clock: w.clock, Log: slog.New(slog.DiscardHandler)}), Prices: wire.Prices{CoreHour: 1}, Store: func(context.Context) (*artifact.Store, error) { return w.store, nil }}
+	w.options = Options{Clock: w.clock, Log: slog.New(slog.DiscardHandler), Planner: event.Planner{CoreHour: 1}, Store: func(context.Context) (*artifact.Store, error) { return w.store, nil }}
+	w.client = client
+	w.watch()
 	return w
 }
+
+// watch limits the installation to some namespaces, or to none.
+func (w *world) watch(namespaces ...string) {
+	w.namespaces = namespaces
+	w.options.Cluster = eventcluster.New(workloads.NewSource(workloads.Options{Client: w.client, Scope: cluster.Scope{Namespaces: namespaces}, Clock: w.clock, Log: w.options.Log}))
+}
+
+var resource = v1alpha1.GroupVersion.WithResource(v1alpha1.EventResource)
 
 // workload returns a workload of four pods in the namespace shop. More is added to the spec of its HPA.
 func workload(name, policy, more string) string {
@@ -85,12 +100,14 @@ func (w *world) create(name, spec string) {
 
 func (w *world) patch(resource schema.GroupVersionResource, name, patch string) {
 	w.t.Helper()
-	_, err := w.options.Client.Dynamic.Resource(resource).Namespace("shop").Patch(w.t.Context(), name, types.MergePatchType, []byte(patch), metav1.PatchOptions{FieldManager: "other"})
+	_, err := w.client.Dynamic.Resource(resource).Namespace("shop").Patch(w.t.Context(), name, types.MergePatchType, []byte(patch), metav1.PatchOptions{FieldManager: "other"})
 	check(w.t, err)
 }
 
 func (w *world) scale(name string, replicas int32) {
-	w.patch(cluster.Deployments, name, fmt.Sprintf(`{"spec":{"replicas":%d}}`, replicas))
+	if w.server.Get("deployments", "shop", name) != nil {
+		w.patch(cluster.Deployments, name, fmt.Sprintf(`{"spec":{"replicas":%d}}`, replicas))
+	}
 }
 
 // at takes a turn at a time after noon, with a controller that has just started. It returns the minReplicas of
@@ -99,20 +116,21 @@ func (w *world) at(after time.Duration) (floors []int32) {
 	w.t.Helper()
 	ctx := w.t.Context()
 	w.clock.SetTime(noon.Add(after))
+	w.watch(w.namespaces...)
 	r := NewRunner(w.options)
 	for news := true; news; {
-		_, err := r.turn(ctx)
+		_, err := r.Turn(ctx, w.clock.Now())
 		check(w.t, err)
 		news, _ = r.reader.answer(ctx, &r.installation, <-r.reader.asked) // the store may be down
 	}
-	_, err := bind.Reconcile(ctx, r.Client, w.clock.Now(), func(schemas.ComponentID, bool) string { return "" })
+	_, err := bind.Reconcile(ctx, w.client, w.clock.Now(), func(schemas.ComponentID, bool) string { return "" })
 	check(w.t, err)
-	all, err := r.Client.Autoscalers(ctx)
+	all, err := w.client.Autoscalers(ctx)
 	check(w.t, err)
 	for _, a := range all.All() {
 		n, _ := a.Live()
 		floors = append(floors, n)
-		if name := a.Object.GetName(); n > 4 {
+		if name := a.Object.GetName(); n > 4 && a.Object.GetNamespace() == "shop" {
 			w.scale(name, n)
 		}
 	}
@@ -127,7 +145,7 @@ func (w *world) has(after time.Duration, want ...int32) {
 }
 
 func (w *world) status(name string) schemas.EventStatus {
-	return decode(w.server.Get("scalingevents", "shop", name)).Status
+	return eventcluster.Decode(w.server.Get("scalingevents", "shop", name)).Status
 }
 
 func obstacles(s schemas.EventStatus) (out []string) {
@@ -180,7 +198,7 @@ func TestAStatusThatCannotBeWrittenRaisesNothing(t *testing.T) {
 		}
 		return nil
 	}
-	_, err := NewRunner(w.options).turn(t.Context())
+	_, err := NewRunner(w.options).Turn(t.Context(), noon)
 	if writes := w.server.Writes(); err == nil || slices.ContainsFunc(writes, func(s string) bool { return strings.Contains(s, "autoscalers") }) {
 		t.Errorf("the turn ends with %v after %v; want an error and no floor", err, writes)
 	}
@@ -213,11 +231,12 @@ func TestARampEndsInTimeAndSpreadsItsStarts(t *testing.T) {
 
 func TestARampBeginsEarlyUnderASlowScaleUpPolicy(t *testing.T) {
 	w := newWorld(t, workload("web", auto, "behavior: {scaleUp: {policies: [{type: Pods, value: 1, periodSeconds: 120}]}}"))
+	w.pods(0, 24, ready) // so that none is missing
 	w.create("sale", "start: '2026-11-27T13:30:00Z', duration: 1h, replicas: 24")
 	before := int32(2)
 	for minute := 0; minute <= 84; minute += 2 {
 		n := w.at(time.Duration(minute) * time.Minute)[0]
-		if n > before+1 || minute < 30 && n > 2 {
+		if n > max(before, 4)+1 || minute < 30 && n > 2 {
 			t.Fatalf("after %d minutes, the floor goes from %d to %d", minute, before, n)
 		}
 		before = n
@@ -235,7 +254,7 @@ func TestTheCheckNamesEachObstacleWithItsCommand(t *testing.T) {
 	checked, err := NewService(w.options).Check(t.Context(), schemas.ScalingEvent{Namespace: "shop", Name: "sale", Spec: spec})
 	check(t, err)
 	want := []string{
-		"a Mode: kubectl selfscale manage shop/a/a --mode Auto",
+		"a Mode: ",
 		`b MaxReplicas: kubectl patch hpa b --namespace shop --type merge --patch '{"spec":{"maxReplicas":10}}'`,
 		"c MaxReplicas: kubectl selfscale manage shop/c/c --max 10", "d Paused: kubectl selfscale resume shop/d", "e ScaleUpPolicy: ",
 	}
@@ -243,7 +262,8 @@ func TestTheCheckNamesEachObstacleWithItsCommand(t *testing.T) {
 		t.Errorf("the obstacles are %q after the writes %v, want %q and none", got, w.server.Writes(), want)
 	}
 	w.create("sale", "duration: 1h, replicas: 10")
-	w.has(0, 2, 8, 9, 2, 2, 10)
+	w.has(0, 2, 8, 9, 2, 4, 10)
+	checked.Status.Total.Held = 4 // a check holds nothing
 	if got := w.status("sale").Total; got != checked.Status.Total {
 		t.Errorf("the event has %+v, and its check had %+v", got, checked.Status.Total)
 	}
@@ -318,9 +338,9 @@ func TestAMultipleOfTheForecastIsFixedAndThenJudged(t *testing.T) {
 func TestThePolicyRemembersADeletedEvent(t *testing.T) {
 	w := newWorld(t, workload("web", auto, ""))
 	periods := func() []schemas.EventPeriod {
-		policies, _, err := w.options.Client.Policies(t.Context())
+		policies, _, err := w.client.Policies(t.Context())
 		check(t, err)
-		components, err := w.options.Client.Components(t.Context(), cluster.Scope{})
+		components, err := w.client.Components(t.Context(), cluster.Scope{})
 		check(t, err)
 		policy, err := policies.Policy(components[0])
 		check(t, err)
@@ -353,9 +373,10 @@ func TestBadEventsAreRefusedWithTheirCause(t *testing.T) {
 		"must be a time such as":            func(e *schemas.ScalingEvent) { e.Spec.Start = "2026-02-30T11:00Z" },
 		"the selector is not valid":         func(e *schemas.ScalingEvent) { e.Spec.Selector.MatchLabels = map[string]string{"a b": "c"} },
 		"matches no workload":               func(e *schemas.ScalingEvent) { e.Spec.Selector.MatchLabels = map[string]string{"app": "web"} },
-		"because its selector matches":      func(e *schemas.ScalingEvent) { e.Namespace = "other" },
+		"namespace other does not exist":    func(e *schemas.ScalingEvent) { e.Namespace = "other" },
 		"cannot select workloads in shop":   func(e *schemas.ScalingEvent) { e.Namespace, e.Spec.Namespaces = "other", []string{"shop"} },
 		"not watch the namespace kube-syst": func(e *schemas.ScalingEvent) { e.Namespace, e.Spec.Namespaces = "home", []string{"kube-system"} },
+		"namespace paymets does not exist":  func(e *schemas.ScalingEvent) { e.Namespace, e.Spec.Namespaces = "home", []string{"shop", "paymets"} },
 		"only lower-case letters":           func(e *schemas.ScalingEvent) { e.Name = "Black Friday" },
 	} {
 		e := schemas.ScalingEvent{Namespace: "shop", Name: "sale", Spec: schemas.EventSpec{Duration: schemas.Duration(time.Hour), Replicas: 5}}

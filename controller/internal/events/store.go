@@ -68,6 +68,7 @@ func (in *installation) readForecasts(ctx context.Context, asks map[ask]*event.W
 			input := replicas.Input{Policy: w.Policy, Forecasts: map[schemas.Resource]*schemas.Forecast{f.Resource: f},
 				Requests: schemas.Requests{schemas.CPU: w.Requests[schemas.CPU], schemas.Custom: targets[a.id]}}
 			usual, ok := input.Usual(a.start, a.end)
+			usual.Until = f.Time(f.Steps())
 			if ok && f.Resource == schemas.CPU {
 				cpu[a] = &usual
 			} else if ok {

@@ -3,6 +3,7 @@ package metrics
 
 import (
 	"cmp"
+	"reflect"
 	"sync/atomic"
 	"time"
 
@@ -53,7 +54,8 @@ func (m *Collector) Observe(all []*schemas.ScalingEvent, now time.Time) {
 			continue
 		}
 		feasible := 0.0
-		if t := o.Status.Total; event.Validate(o) == nil && t.Workloads > 0 && t.Blocked == 0 {
+		ignored := o.Status.Accepted != nil && !reflect.DeepEqual(*o.Status.Accepted, o.Spec)
+		if t := o.Status.Total; event.Validate(o) == nil && !ignored && t.Workloads > 0 && t.Blocked == 0 {
 			feasible = 1
 		}
 		for desc, value := range map[*prometheus.Desc]float64{

@@ -78,10 +78,12 @@ func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 		calendars: calendars,
 		backfill:  o.Backfill,
 		notify:    control.Notify,
-		control: func(c controller.Config, metrics registerer) (loop, error) {
+		control: func(c controller.Config, _ *api.Config, metrics registerer) (loop, error) {
 			return control, control.Configure(c, metrics)
 		},
-		connect: func(c *api.Config, store *artifact.Store) { operator.ConfigureAPI(c, options, store) },
+		connect: func(c *api.Config, store *artifact.Store) {
+			operator.ConfigureAPI(c, options, store, control.CheckEvent)
+		},
 	}
 	if o.Auth == cli.AuthKubernetes {
 		// The reviews of callers must not use up the requests that write floors.

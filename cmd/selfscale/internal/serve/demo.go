@@ -13,6 +13,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
 	"github.com/self-scaling/self-scaling/controller"
+	"github.com/self-scaling/self-scaling/controller/operator"
 	"github.com/self-scaling/self-scaling/forecast/train"
 	"github.com/self-scaling/self-scaling/jobs"
 	"github.com/self-scaling/self-scaling/jobs/collector"
@@ -62,10 +63,11 @@ func simulatedWorld(cluster *demo.Cluster) (*world, error) {
 	retention.Heads[schemas.SamplesHead] = 96
 	retention.Runs, retention.Grace = 24*time.Hour, 24*time.Hour
 	return &world{
-		control: func(c controller.Config, metrics registerer) (loop, error) {
+		control: func(c controller.Config, served *api.Config, metrics registerer) (loop, error) {
 			c.Cluster, c.Usage = cmp.Or[controller.Cluster](c.Cluster, cluster), cmp.Or[controller.Usage](c.Usage, cluster)
 			c.Metrics = controller.NewMetrics(0)
 			metrics.MustRegister(c.Metrics)
+			operator.Simulate(&c, served, metrics)
 			control, err := controller.New(c)
 			return alone{control}, err
 		},

@@ -47,7 +47,7 @@ import (
 // demonstration.
 type world struct {
 	// control returns the control loop over this cluster, and connect gives the cluster to the API.
-	control    func(controller.Config, registerer) (loop, error)
+	control    func(controller.Config, *api.Config, registerer) (loop, error)
 	connect    func(*api.Config, *artifact.Store)
 	loads      controller.Loads
 	clock      clock.Clock
@@ -166,7 +166,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 			s.close()
 		}
 	}()
-	served := api.Config{}
+	served := api.Config{Prices: o.Page.Prices}
 	w.connect(&served, store)
 	historyDays := func(ctx context.Context) (int, error) {
 		v, err := served.TrainValues.TrainValues(ctx)
@@ -190,7 +190,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 		Loads: w.loads, Runs: s.pipelines.Submitter(), Pipelines: workflows.All(), Plans: plans, Retention: w.sweeps,
 		Store:    func(context.Context) (*artifact.Store, error) { return store, nil },
 		Backfill: w.backfill, Notify: w.notify, Version: version, Clock: w.clock, Logger: log,
-	}, s.metrics)
+	}, &served, s.metrics)
 	if err != nil {
 		return s, err
 	}

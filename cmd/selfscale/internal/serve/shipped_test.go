@@ -15,6 +15,7 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
@@ -121,9 +122,9 @@ func sleepUntil(at time.Time) {
 // configure changes what the control loop of a world works on.
 func configure(w *world, change func(*controller.Config)) {
 	control := w.control
-	w.control = func(c controller.Config, metrics registerer) (loop, error) {
+	w.control = func(c controller.Config, served *api.Config, metrics registerer) (loop, error) {
 		change(&c)
-		return control(c, metrics)
+		return control(c, served, metrics)
 	}
 }
 
