@@ -3,6 +3,7 @@ package api_test
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -325,6 +326,15 @@ func TestTheStatusNamesTheShippedModel(t *testing.T) {
 		w, _ := raised(t, func(d *schemas.Decision) { d.Model = model })
 		if got := read[wire.Status](t, w, "/v1/status").Freshness.ShippedModel; got != want {
 			t.Errorf("with the model %q, shippedModel is %t", model, got)
+		}
+	}
+}
+
+func TestLivenessFollowsAControlLoopInTheSameProcess(t *testing.T) {
+	for want, stuck := range map[int]error{200: nil, 503: errors.New("task guard is stuck")} {
+		w := apitest.New(t, nil, func(c *api.Config) { c.Live = func() error { return stuck } })
+		if got := do(t, w, call{method: "GET", path: "/livez"}); got.status != want {
+			t.Errorf("with %v, /livez is answered with %d, want %d", stuck, got.status, want)
 		}
 	}
 }

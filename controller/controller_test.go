@@ -818,3 +818,16 @@ func TestAFloorThatIsLostAgainAndAgain(t *testing.T) {
 		t.Errorf("runs begin after %v s, want one for each of the first two losses, and then fewer", runs)
 	}
 }
+
+func TestASettingThatChangesInShadowIsDecidedAboutSoon(t *testing.T) {
+	w := newWorld(t, func(c *controller.Config) { c.Plans = nil })
+	w.cluster.components = []controller.Component{{ID: web("a"), Mode: schemas.Shadow, Least: 1}}
+	w.decide(schemas.FloorRaised, 3, "a")
+	w.turn("store", "components", "runs")
+	same(t, "runs before", []string(nil), w.runs.ids())
+	w.cluster.components[0].Settings = "budget: 20"
+	w.turn("components")
+	w.clock.Step(10 * time.Second)
+	w.turn("runs")
+	same(t, "runs", []string{"infer-mode-2026-03-16T120000Z"}, w.runs.ids())
+}
