@@ -28,10 +28,10 @@ SHOTS ?= bin/page
 VERBOSE ?= -v
 E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/e2e
 # The tests on a cluster that take long, or break what the others need. They are in the long tier.
-BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial)
+BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-nginx test-versity
+.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-nginx test-versity
 
 ##@ Everyday
 
@@ -196,6 +196,10 @@ e2e-manual: ## run the helm, kubectl, argo and curl lines of the manual, in each
 e2e-tutorials: ## follow both tutorials as they are written, through make install and selfscale ui (about 20 minutes)
 	@$(MAKE) cluster
 	ARGO='$(ARGO)' $(E2E) -run '^TestTutorial'
+
+e2e-events: ## take 100 HPAs through overlapping events, a typo, a refused list and a hold (about 7 minutes)
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestEvents'
 
 e2e-faults: ## kill each part of a run in its midst (at most 60 minutes)
 	@$(MAKE) cluster
