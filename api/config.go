@@ -100,7 +100,7 @@ type Config struct {
 	TrainValues TrainValuesStore
 	Submitter   workflows.Submitter
 	Pipelines   []workflows.Pipeline
-	// ScalingEvents is nil where there are none, as in a demonstration.
+	// ScalingEvents is nil where there are none.
 	ScalingEvents ScalingEvents
 	// Live, if not nil, makes /livez fail with its error. It is for a control loop in the same process.
 	Live func() error

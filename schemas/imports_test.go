@@ -119,7 +119,7 @@ var ours = map[string][]string{
 	// The removal knows the pipelines, to find their runs.
 	"controller/cluster/uninstall": {"schemas", "schemas/v1alpha1", "workflows", "controller/cluster/..."},
 	// The loop's view of a cluster.
-	"controller/cluster/clusterstate": {"schemas", "internal/floor", "schemas/v1alpha1", "controller", "controller/cluster/..."},
+	"controller/cluster/clusterstate": {"schemas", "internal/event", "internal/floor", "schemas/v1alpha1", "controller", "controller/cluster/..."},
 	// The inference step on a cluster.
 	"controller/cluster/clusterinference": {"schemas", "internal/defaults", "store/...", "autoscaler/...", "jobs", "jobs/inference", "controller/cluster/..."},
 

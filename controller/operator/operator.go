@@ -18,7 +18,6 @@ import (
 	"github.com/self-scaling/self-scaling/controller/cluster/admission"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
 	"github.com/self-scaling/self-scaling/controller/cluster/usage"
-	"github.com/self-scaling/self-scaling/controller/internal/eventcluster"
 	"github.com/self-scaling/self-scaling/controller/internal/events"
 	"github.com/self-scaling/self-scaling/controller/internal/services"
 	"github.com/self-scaling/self-scaling/internal/event"
@@ -136,7 +135,7 @@ func (o *Operator) CheckEvent(ctx context.Context, e schemas.ScalingEvent) (sche
 }
 
 func (o Options) events(state *clusterstate.Cluster, store func(context.Context) (*artifact.Store, error)) events.Options {
-	return events.Options{Cluster: eventcluster.New(state.Source()), Store: store, Planner: event.Planner(o.Prices), Clock: clock.RealClock{}, Log: o.Log}
+	return events.Options{Cluster: state.ScalingEvents(), Store: store, Planner: event.Planner(o.Prices), Clock: clock.RealClock{}, Log: o.Log}
 }
 
 // ConfigureAPI gives a REST API the workloads, policies, train values and ScalingEvents of a cluster. The API itself

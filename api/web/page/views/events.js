@@ -3,6 +3,7 @@
 import {html, useState} from '../lib.js';
 import * as client from '../client.js';
 import * as format from '../format.js';
+import {hash} from '../model.js';
 import {useWrite, useQuery, useServer} from '../data.js';
 import {Badge, Dialog, Empty, Fact, Heading, Loaded, Missing, Progress, Time, toast} from '../ui.js';
 import {Causes, Plan, Totals, Verdict, added} from './plan.js';
@@ -99,7 +100,7 @@ function Workloads({status}) {
   return html`<div class="card flush"><table class="list">
     <thead><tr><th scope="col">Workload</th>${columns.map(([label]) => html`<th scope="col" class="right" key=${label}>${label}</th>`)}</tr></thead>
     <tbody>${shown.map(w => html`<tr key=${`${w.namespace}/${w.service}/${w.component}`}>
-      <th scope="row"><a href=${`#/components/${client.segments(w.namespace, w.service, w.component)}`}>${w.service}/${w.component}</a>${' '}
+      <th scope="row"><a href=${hash(w)}>${w.service}/${w.component}</a>${' '}
         ${w.obstacles && html`<${Badge} look="warn">${[...new Set(w.obstacles.map(o => o.reason))].join(', ')}<//>`}<span class="sub">${w.namespace}</span></th>
       ${columns.map(([label, value]) => html`<td class="right num" data-label=${label} key=${label}>${value(w)}</td>`)}</tr>`)}</tbody>
   </table></div>

@@ -30,7 +30,7 @@ export function Verdict({status}) {
     ${status.warnings?.map(text => html`<p class="note warn verdict" key=${text}>Warning: ${text}</p>`)}`;
 }
 
-const nameOf = w => `${w.namespace}/${w.service}/${w.component}`;
+const nameOf = w => [w.namespace, w.service, w.component].filter(Boolean).join('/');
 const Command = ({text}) => text && html`<code class="command" tabindex="0">${text}</code>`;
 
 // Causes has the obstacles by their reason. The workloads of each one are a click away.

@@ -38,7 +38,7 @@ func (c *Connection) withoutEvents(ctx context.Context, err error) error {
 		return err
 	}
 	if status, failed := c.Status(ctx); failed == nil && !status.ScalingEvents {
-		return schemas.Errorf(schemas.CodeInvalidConfig, "this server has no ScalingEvents, because it is a demonstration or an earlier release; use selfscale manage --announce")
+		return schemas.Errorf(schemas.CodeInvalidConfig, "this server has no ScalingEvents, because it is of an earlier release; upgrade it")
 	}
 	return err
 }
@@ -54,7 +54,7 @@ func CreateEvent(ctx context.Context, o cli.EventOptions, c cli.Console) error {
 			return followHold(ctx, api, e, o, c)
 		}
 		report := newEventReport(e, o, c)
-		report.closing = createdNote(e)
+		report.closing = createdNote(e, o)
 		if o.DryRun {
 			report.closing = []string{"This was a check. Nothing was created."}
 		}
@@ -90,8 +90,16 @@ func submitEvent(ctx context.Context, api *Connection, namespace string, o cli.E
 			"a restart, or a server of release 0.3.0 after 30 seconds; %s; try again, or select fewer namespaces", outcome)
 	case refusesField(err, "body.spec.includeShadow"):
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "this server is of release 0.3.0, whose events cannot include workloads in Shadow; upgrade it, or leave --include-shadow out")
+	case len(asked.Spec.Namespaces) > 0 && api.simulated(ctx):
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "the workloads of the demo have no namespace; use --all-namespaces (-A) without --only-in")
 	}
 	return nil, err
+}
+
+// simulated reports whether the server is known to be the demo.
+func (c *Connection) simulated(ctx context.Context) bool {
+	status, err := c.Status(ctx)
+	return err == nil && status.Simulated
 }
 
 // refusesField reports whether an error is the server's refusal of one field of the request.
@@ -100,12 +108,17 @@ func refusesField(err error, location string) bool {
 	return p != nil && len(p.Errors) == 1 && p.Errors[0].Location == location
 }
 
-func createdNote(e *schemas.ScalingEvent) []string {
-	return []string{"Created the event. To follow it, or to end it:", "  " + eventCommand("show", e), "  " + eventCommand("delete", e)}
+func createdNote(e *schemas.ScalingEvent, o cli.EventOptions) []string {
+	return []string{"Created the event. To follow it, or to end it:", "  " + eventCommand("show", e, o), "  " + eventCommand("delete", e, o)}
 }
 
-func eventCommand(verb string, e *schemas.ScalingEvent) string {
-	return fmt.Sprintf("kubectl selfscale event %s %s -n %s", verb, e.Name, e.Namespace)
+// eventCommand returns a command about an event. A server that was reached by its URL may have no cluster.
+func eventCommand(verb string, e *schemas.ScalingEvent, o cli.EventOptions) string {
+	program := "kubectl selfscale"
+	if o.Server != "" {
+		program = "selfscale"
+	}
+	return fmt.Sprintf("%s event %s %s -n %s", program, verb, e.Name, e.Namespace)
 }
 
 // ShowEvent is selfscale event show.

@@ -22,7 +22,7 @@ func followHold(ctx context.Context, api *Connection, created *schemas.ScalingEv
 		stage.Fail() // which only removes its line
 	}
 	if ctx.Err() != nil {
-		return cli.Interrupted("the hold was created and goes on; end it with " + eventCommand("delete", created))
+		return cli.Interrupted("the hold was created and goes on; end it with " + eventCommand("delete", created, o))
 	}
 	verdict, failure := h.outcome()
 	report := newEventReport(created, o, c)
@@ -31,7 +31,7 @@ func followHold(ctx context.Context, api *Connection, created *schemas.ScalingEv
 		report.begun = true
 	}
 	if !h.deleted() {
-		report.closing = createdNote(created)
+		report.closing = createdNote(created, o)
 	}
 	report.closing = append(report.closing, verdict...)
 	err := report.print()

@@ -109,7 +109,8 @@ func (r *eventReport) paragraph(lines []string) string {
 		text := strings.TrimLeft(line, " ")
 		indent := line[:len(line)-len(text)]
 		text = printable(text)
-		if r.console.Width > 0 && !strings.HasPrefix(text, "kubectl ") {
+		command := strings.HasPrefix(text, "kubectl ") || strings.HasPrefix(text, "selfscale ")
+		if r.console.Width > 0 && !command {
 			text = strings.ReplaceAll(cli.WrapText(text, r.console.Width-len(indent)), "\n", "\n"+indent)
 		}
 		b.WriteString("\n" + indent + text)

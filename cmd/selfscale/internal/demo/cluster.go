@@ -39,6 +39,11 @@ type Cluster struct {
 	records  map[schemas.ComponentID]floor.Record
 	shadows  map[schemas.ComponentID]*schemas.LiveFloor // the live floors of mode Shadow
 
+	events        []storedEvent
+	eventWrites   int
+	eventsChanged chan struct{}
+	periods       map[string][]schemas.EventPeriod // by the name of the workload
+
 	trainValues api.TrainValues
 
 	file string // the file with this state, or ""
@@ -68,7 +73,7 @@ func NewClusterOf(workloads []sim.Workload, file string) (*Cluster, error) {
 	c := &Cluster{
 		sim: simulation, clock: clocktesting.NewFakeClock(ReplayStart),
 		policies: map[string]*v1alpha1.ScalingPolicy{}, records: map[schemas.ComponentID]floor.Record{},
-		trainValues: api.DefaultTrainValues(), file: file,
+		trainValues: api.DefaultTrainValues(), file: file, eventsChanged: make(chan struct{}, 1),
 	}
 	for _, id := range simulation.Components() {
 		if c.policies[id.Service] == nil {
@@ -189,6 +194,7 @@ func (c *Cluster) policy(id schemas.ComponentID) schemas.Policy {
 	if err != nil { // only valid policies are stored
 		return base
 	}
+	policy.Events = c.periods[id.String()]
 	floor.Confine(&policy, base.MinReplicas, base.MaxReplicas)
 	if c.isPaused(id.Service) {
 		policy.Mode = schemas.Off
@@ -223,6 +229,7 @@ func (c *Cluster) Discover(context.Context) ([]controller.Component, error) {
 		}
 		r := c.read(id)
 		x.Held, x.Live, x.Paused = r.Recorded, r.Live, c.isPaused(id.Service)
+		x.Event = eventOf(&r)
 		if r.Fields[floor.MinReplicas].Overridden() {
 			x.Floor, x.Expires = x.MinReplicas, r.Expires
 		}

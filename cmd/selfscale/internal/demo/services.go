@@ -29,8 +29,10 @@ func (s Services) Components(context.Context) ([]wire.Component, error) {
 			ID: wire.NewComponentID(id), Policy: wire.NewPolicy(&policy),
 			Target:     &wire.Target{APIVersion: target.APIVersion, Kind: target.Kind, Name: target.Name, Scalable: true},
 			Autoscaler: "HorizontalPodAutoscaler/" + target.Name, CurrentReplicas: &target.CurrentReplicas, Requests: map[string]float64{},
-			LiveFloor: (*wire.LiveFloor)(s.records[id].Live), Paused: s.isPaused(id.Service),
+			LiveFloor: (*wire.LiveFloor)(s.records[id].Live), Paused: s.isPaused(id.Service), Labels: labelsOf(id),
 		}
+		record := s.read(id)
+		c.ScalingEvent = eventOf(&record)
 		if policy.Mode == schemas.Shadow {
 			c.LiveFloor = (*wire.LiveFloor)(s.shadows[id])
 		}

@@ -23,6 +23,9 @@ type state struct {
 	Policies    []v1alpha1.ScalingPolicy `json:"policies"`
 	TrainValues api.TrainValues          `json:"trainValues"`
 	Paused      []string                 `json:"paused,omitempty"`
+
+	Events  []storedEvent                    `json:"events,omitempty"`
+	Periods map[string][]schemas.EventPeriod `json:"periods,omitempty"`
 }
 
 // keepEvery is the time between two writes of the clock. A process that was killed
@@ -67,6 +70,8 @@ func (c *Cluster) restore() error {
 		}
 	}
 	c.trainValues, c.paused = s.TrainValues, s.Paused
+	c.events = s.Events
+	c.periods = s.Periods
 	if err := c.sim.Step(s.Now); err != nil {
 		return err
 	}
@@ -92,7 +97,7 @@ func (c *Cluster) keep(policies map[string]*v1alpha1.ScalingPolicy, values api.T
 	if c.file == "" {
 		return nil
 	}
-	s := state{Now: c.clock.Now().UTC(), TrainValues: values, Paused: c.paused}
+	s := state{Now: c.clock.Now().UTC(), TrainValues: values, Paused: c.paused, Events: c.events, Periods: c.periods}
 	for _, name := range slices.Sorted(maps.Keys(policies)) {
 		s.Policies = append(s.Policies, *policies[name])
 	}
