@@ -15,6 +15,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -186,6 +187,9 @@ func Error(doing string, err error) error {
 		code = schemas.CodeConflict
 	case apierrors.IsForbidden(err), apierrors.IsUnauthorized(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
 		code = schemas.CodeInvalidConfig
+	}
+	if text := err.Error(); strings.Contains(text, "strict decoding error: unknown field") || strings.Contains(text, "field not declared in schema") {
+		return schemas.Errorf(code, "%s: the cluster's CRD is older than this program, and selfscale doctor says how to update it: %w", doing, err)
 	}
 	return schemas.Errorf(code, "%s: %w", doing, err)
 }

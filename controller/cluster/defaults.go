@@ -91,7 +91,7 @@ func (p Policies) Resolve(c *Component) (Resolved, error) {
 	if policy != nil && IsPaused(policy) {
 		r.Policy.Mode, r.Sources["mode"] = schemas.Off, "a pause"
 	}
-	c.limitMode(&r.Policy)
+	c.limitMode(&r)
 	if user := c.Owner.User; user != nil {
 		b := user.Bounds()
 		floor.Confine(&r.Policy, b.Min, b.Max)
@@ -145,6 +145,10 @@ func resolve(id schemas.ComponentID, policy *v1alpha1.ScalingPolicy, entries def
 	}
 	switch e := entries.ForMode(); {
 	case e == nil:
+	case e.Err() != nil:
+		if own.Mode == nil {
+			r.keepMode(policy, id.Component, e)
+		}
 	case own.Mode == nil && e.PromoteAfter != "":
 		r.Promoting = e
 		if Promotion(policy, id.Component) != "" {
@@ -161,6 +165,34 @@ func resolve(id schemas.ComponentID, policy *v1alpha1.ScalingPolicy, entries def
 		return Resolved{}, schemas.Errorf(schemas.CodeInvalidConfig, "%s: component %s: %w", source, id.Component, err)
 	}
 	return r, nil
+}
+
+// keepMode leaves a component in mode Auto or out of it, as its status has it, while the entry for its mode is invalid.
+func (r *Resolved) keepMode(policy *v1alpha1.ScalingPolicy, component string, invalid *defaults.Entry) {
+	wasAuto := func(c v1alpha1.ComponentStatus) bool {
+		return c.Name == component && (c.Mode == schemas.Auto || c.Mode == "" && c.Applied) // without a mode, it had a passing problem
+	}
+	if policy != nil && slices.ContainsFunc(policy.Status.Components, wasAuto) {
+		r.Policy.Mode = schemas.Auto
+	}
+	r.Sources["mode"] = "its earlier mode, while " + invalid.Source() + " is invalid"
+	r.Note = "The defaults do not change its mode, because " + invalid.Source() + " is invalid: " + invalid.Err().Error()
+}
+
+// DefaultsWarnings describes the entries of the defaults that are invalid, or select none of the components.
+// Unread are the namespaces whose components are unknown.
+func (s Scope) DefaultsWarnings(components []*Component, unread map[string]error) []string {
+	if len(s.Defaults) == 0 {
+		return nil
+	}
+	workloads := make([]defaults.Workload, len(components))
+	for i, c := range components {
+		workloads[i].Namespace = c.ID.Namespace
+		if !c.LabelsUnknown {
+			workloads[i].Labels = c.Labels()
+		}
+	}
+	return s.Defaults.Warnings(workloads, unread)
 }
 
 // annotationModeChosen marks a policy in which a person has chosen the mode Shadow, if nothing else would tell it

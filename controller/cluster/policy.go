@@ -232,7 +232,8 @@ func (c *Client) Policy(ctx context.Context, namespace, name string) (*v1alpha1.
 // policy that has no resourceVersion. It keeps fields of the spec that this version
 // does not know, except within components. It returns an error with
 // [schemas.CodeConflict] if the policy has changed since it was read, or if somebody
-// else has created it. With dryRun, the API server only checks the change.
+// else has created it. A field that the cluster's CRD lacks is refused instead of
+// dropped. With dryRun, the API server only checks the change.
 func (c *Client) SetSpec(ctx context.Context, p *v1alpha1.ScalingPolicy, spec v1alpha1.ScalingPolicySpec, dryRun bool) (*v1alpha1.ScalingPolicy, error) {
 	var dry []string
 	if dryRun {
@@ -253,7 +254,7 @@ func (c *Client) SetSpec(ctx context.Context, p *v1alpha1.ScalingPolicy, spec v1
 			return nil, schemas.WithCode(schemas.CodeInternal, err)
 		}
 		delete(object, "status")
-		o, err := resource.Create(ctx, &unstructured.Unstructured{Object: object}, metav1.CreateOptions{FieldManager: FieldManager, DryRun: dry})
+		o, err := resource.Create(ctx, &unstructured.Unstructured{Object: object}, metav1.CreateOptions{FieldManager: FieldManager, DryRun: dry, FieldValidation: metav1.FieldValidationStrict})
 		if err != nil {
 			return nil, Error("create "+name, err)
 		}
@@ -272,7 +273,7 @@ func (c *Client) SetSpec(ctx context.Context, p *v1alpha1.ScalingPolicy, spec v1
 	if err != nil {
 		return nil, schemas.WithCode(schemas.CodeInternal, err)
 	}
-	o, err := resource.Patch(ctx, p.Name, types.MergePatchType, data, metav1.PatchOptions{FieldManager: FieldManager, DryRun: dry})
+	o, err := resource.Patch(ctx, p.Name, types.MergePatchType, data, metav1.PatchOptions{FieldManager: FieldManager, DryRun: dry, FieldValidation: metav1.FieldValidationStrict})
 	if err != nil {
 		return nil, Error("change "+name, err)
 	}

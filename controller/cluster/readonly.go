@@ -6,9 +6,10 @@ import "github.com/self-scaling/self-scaling/schemas"
 const AutoWithheld = "mode Auto works like Shadow, because the installation is read-only: to write floors, upgrade it with --set readOnly=false"
 
 // limitMode replaces mode Auto by Shadow in a read-only installation.
-func (c *Component) limitMode(p *schemas.Policy) {
-	if c.ReadOnly && p.Mode == schemas.Auto {
-		p.Mode = schemas.Shadow
+func (c *Component) limitMode(r *Resolved) {
+	if c.ReadOnly && r.Policy.Mode == schemas.Auto {
+		r.Policy.Mode = schemas.Shadow
+		r.Sources["mode"] = "the read-only installation, instead of Auto from " + r.Sources["mode"]
 	}
 }
 

@@ -35,6 +35,7 @@ type Entry struct {
 
 	source   string
 	selector labels.Selector
+	err      error
 }
 
 // Source names the entry in messages, as in `defaults[0] (shops)`.
@@ -56,7 +57,8 @@ func (e *Entry) PromotionDays() int {
 // List is an ordered list of entries, as [Parse] returns it. For each setting, the first entry that has it counts.
 type List []*Entry
 
-// Parse reads a list in JSON or YAML. An empty text is an empty list.
+// Parse reads a list in JSON or YAML. An empty text is an empty list. An invalid entry is no error, because it must not
+// stop the program: see [Entry.Err] and [List.Warnings].
 func Parse(text string) (List, error) {
 	data, err := yaml.YAMLToJSONStrict([]byte(text))
 	if err != nil {
@@ -68,9 +70,10 @@ func Parse(text string) (List, error) {
 	}
 	var list List
 	for i, raw := range entries {
-		e := &Entry{source: fmt.Sprintf("defaults[%d]", i)}
+		source := fmt.Sprintf("defaults[%d]", i)
+		e := &Entry{source: source}
 		if err := e.read(string(raw)); err != nil {
-			return nil, schemas.Errorf(schemas.CodeInvalidConfig, "%s: %w", e.source, err)
+			e = salvage(source, raw, err)
 		}
 		list = append(list, e)
 	}
@@ -132,7 +135,11 @@ func (e *Entry) validate() error {
 
 // In returns the entries that can select workloads of a namespace.
 func (l List) In(namespace string) List {
-	return l.where(func(e *Entry) bool { return len(e.Namespaces) == 0 || slices.Contains(e.Namespaces, namespace) })
+	return l.where(func(e *Entry) bool { return e.reaches(namespace) })
+}
+
+func (e *Entry) reaches(namespace string) bool {
+	return len(e.Namespaces) == 0 || slices.Contains(e.Namespaces, namespace)
 }
 
 // Matching returns the entries whose selectors match the labels.

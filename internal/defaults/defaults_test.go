@@ -1,6 +1,8 @@
 package defaults_test
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -32,7 +34,12 @@ func TestABadEntryIsNamedWithItsCause(t *testing.T) {
 		"[{minReplicas: 5, maxReplicas: 2}]": "minReplicas must not be above maxReplicas",
 		"[{selector: {matchExpressions: [{key: a, operator: In}]}}]": "defaults[0]: selector:",
 	} {
-		if _, err := defaults.Parse(text); schemas.CodeOf(err) != schemas.CodeInvalidConfig || !strings.Contains(err.Error(), want) {
+		list, err := defaults.Parse(text)
+		if err == nil {
+			last := list[len(list)-1]
+			err = fmt.Errorf("%s: %w", last.Source(), last.Err())
+		}
+		if schemas.CodeOf(err) != schemas.CodeInvalidConfig || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: the error is %v, want %q", text, err, want)
 		}
 	}
@@ -64,5 +71,45 @@ func TestTheDigestChangesOnlyWithTheEntries(t *testing.T) {
 	digest := func(text string) string { return parse(t, text).In("shop").Digest() }
 	if digest("") != "" || digest("[{budget: 10}]") == digest("[{budget: 20}]") || digest("[{budget: 10}]") != digest("[{namespaces: [bank]}, {budget: 10}]") {
 		t.Error("the digest must be empty without entries, and depend on exactly those of the namespace")
+	}
+}
+
+func TestAnInvalidEntryKeepsOnlyWhatIsCertain(t *testing.T) {
+	const lunch, typo = `{name: lunch, start: "13:00", end: "14:00", minReplicas: 5}`, `{name: typo, minReplicas: 5, timeZone: Europe/Madird}`
+	for _, tt := range []struct {
+		entry             string
+		elsewhere, budget bool // whether it reaches another namespace, and has its budget
+		announced         int
+	}{
+		{"{namespaces: [shop], mode: Auto, budget: 30, announced: [" + lunch + "," + typo + "]}", false, true, 1},
+		{"{namespaces: [shop], mode: shadow, budget: 30, hold: 99h}", false, true, 0},
+		{"{namespaces: [shop], budget: 30, minReplicas: 5, maxReplicas: 2}", false, false, 0},
+		{"{namespaces: [shop], budget: 30, selectr: {}}", false, false, 0},
+		{"{namespace: shop, budget: 30}", true, false, 0},
+		{"{namespaces: ['shop-*'], budget: 30}", true, false, 0},
+		{"7", true, false, 0},
+	} {
+		list := parse(t, "["+tt.entry+", {mode: Auto}]")
+		e := list.In("shop").Matching(nil).ForMode()
+		if e.Err() == nil || *e.Mode != schemas.Shadow || (e.Budget != nil) != tt.budget || len(e.Announced) != tt.announced || (list.In("bank").ForMode() == e) != tt.elsewhere {
+			t.Errorf("%s: the entry for the mode is %+v, want %+v", tt.entry, e, tt)
+		}
+	}
+}
+
+func TestAnEntryThatSelectsNothingGetsAWarning(t *testing.T) {
+	workloads := []defaults.Workload{{Namespace: "shop", Labels: map[string]string{"tier": "web"}}, {Namespace: "unlabelled"}}
+	for entry, want := range map[string]string{
+		"{namespaces: [shop], selector: {matchLabels: {tier: web}}}":      "",
+		"{namespaces: [unlabelled], selector: {matchLabels: {tier: db}}}": "",
+		"{namespaces: [refused]}":                                         "",
+		"{name: careful, namespaces: [shop, paymets]}":                    "defaults[0] (careful) selects no workload in the namespace paymets",
+		"{namespaces: [shop], selector: {matchLabels: {tier: db}}}":       "defaults[0] selects no workload;",
+		"{budget: 0}": "defaults[0] is invalid",
+	} {
+		got := strings.Join(parse(t, "["+entry+"]").Warnings(workloads, map[string]error{"refused": errors.New("forbidden")}), "")
+		if !strings.HasPrefix(got, want) || want == "" && got != "" {
+			t.Errorf("%s: the warning is %q, want %q", entry, got, want)
+		}
 	}
 }

@@ -58,6 +58,8 @@ type Cluster struct {
 	recorded   map[string]bool
 	ensured    error // why a service has no policy
 	promotions promotions
+	// defaultsWarnings are those that are already in the log.
+	defaultsWarnings []string
 }
 
 var _ controller.Cluster = (*Cluster)(nil)
@@ -124,6 +126,7 @@ func (cl *Cluster) Discover(ctx context.Context) ([]controller.Component, error)
 	}
 	found := set.Workloads()
 	cl.findTrials(found, set.Effective)
+	cl.warnOfDefaults(set.Components, set.Autoscalers.Unread())
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	cl.recorded = map[string]bool{}

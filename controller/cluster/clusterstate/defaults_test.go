@@ -1,11 +1,13 @@
 package clusterstate_test
 
 import (
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/self-scaling/self-scaling/controller"
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterstate"
 	"github.com/self-scaling/self-scaling/internal/defaults"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -48,5 +50,39 @@ func TestTheStatusHasTheModeOfTheDefaults(t *testing.T) {
 	}
 	if text := f.server.YAML("scalingpolicies", "default", "shop"); strings.Contains(text, "mode: Shadow") || !strings.Contains(text, "the mode is from the defaults") {
 		t.Errorf("the policy is\n%s", text)
+	}
+}
+
+func TestAnInvalidEntryChangesNoMode(t *testing.T) {
+	for _, before := range []schemas.Mode{schemas.Auto, schemas.Shadow} {
+		f := start(t, workload("shop", "web", "")+policy("shop", "budget: 20"), withDefaults(t, "[{mode: "+string(before)+"}]"))
+		f.discoverAndPublish()
+		client, err := cluster.NewClient(f.server.Config())
+		if err != nil {
+			t.Fatal(err)
+		}
+		var log strings.Builder
+		opts := clusterstate.Options{Clock: f.clock, Log: slog.New(slog.NewTextHandler(&log, nil))}
+		withDefaults(t, "[{name: careful, announced: [{name: a, minReplicas: 2, timeZone: Europe/Madird}]}, {mode: Auto}]")(&opts)
+		f.Cluster = clusterstate.New(client, opts)
+		for range 3 {
+			if c := f.discoverAndPublish(); c.Mode != before {
+				t.Errorf("the mode was %s, but is %q (%s)", before, c.Mode, c.Problem)
+			}
+		}
+		if strings.Count(log.String(), "defaults[0] (careful) is invalid") != 1 {
+			t.Errorf("the log is %q, want one warning", &log)
+		}
+	}
+}
+
+func TestAReadOnlyInstallationIsTheSourceOfItsMode(t *testing.T) {
+	var opts clusterstate.Options
+	withDefaults(t, "[{mode: Auto}]")(&opts)
+	c := cluster.Undiscovered(id("web"), opts.Scope)
+	c.ReadOnly = true
+	r, err := cluster.Policies{{Namespace: c.ID.Namespace, Service: c.ID.Service}: {}}.Resolve(c)
+	if want := "the read-only installation, instead of Auto from defaults[0]"; err != nil || r.Policy.Mode != schemas.Shadow || r.Sources["mode"] != want {
+		t.Errorf("the mode is %s from %q (%v), want Shadow from %q", r.Policy.Mode, r.Sources["mode"], err, want)
 	}
 }

@@ -31,7 +31,9 @@ func (cl *Cluster) findTrials(found []*workloads.Workload, policies cluster.Poli
 			continue
 		}
 		replacing := c.Defaults.NeedsLabels() && c.Owner.User == nil // the next autoscaler may have the labels again
-		if r.Promoting == nil && !replacing && cluster.Promotion(policy, c.ID.Component) != "" {
+		entry := r.Entries.ForMode()
+		inDoubt := replacing || entry != nil && entry.Err() != nil
+		if r.Promoting == nil && !inDoubt && cluster.Promotion(policy, c.ID.Component) != "" {
 			outdated = append(outdated, c.ID)
 		}
 		if r.Policy.Mode != schemas.Shadow || policies.Withheld(c.Component) != "" {

@@ -246,7 +246,7 @@ func (s *Server) Load(manager, documents string) {
 		if !ok {
 			s.t.Fatalf("no resource for %s %s", o.GetAPIVersion(), o.GetKind())
 		}
-		if o.GetNamespace() == "" && o.GetKind() != "Namespace" {
+		if o.GetNamespace() == "" && o.GetKind() != "Namespace" && o.GetKind() != "CustomResourceDefinition" {
 			o.SetNamespace("default")
 		}
 		s.mu.Lock()

@@ -105,7 +105,7 @@ func Examine(ctx context.Context, client *cluster.Client, o Options, found func(
 	}
 	installation := e.look(ctx)
 	checks := []func(context.Context) Finding{
-		e.autoscaling, e.usage, e.policies, e.components, func(context.Context) Finding { return installation },
+		e.autoscaling, e.usage, e.policies, e.definitions, e.components, func(context.Context) Finding { return installation },
 	}
 	switch e.way {
 	case nothing:
@@ -118,7 +118,7 @@ func Examine(ctx context.Context, client *cluster.Client, o Options, found func(
 		checks = append(checks, e.argo, e.logArchive, e.secret, e.podSecurity, e.api, e.schedules)
 	}
 	if e.way != nothing {
-		checks = append(checks, e.store, e.floors)
+		checks = append(checks, e.namespaces, e.defaults, e.store, e.floors, e.stranded)
 	}
 	for _, check := range checks {
 		if err := ctx.Err(); err != nil {
@@ -139,6 +139,8 @@ type examination struct {
 	prometheus string   // the URL that usage is read from, or ""
 	watched    []string // the namespaces of the installation; empty means all
 	readOnly   bool
+	entries    string   // its value defaults
+	accounts   []string // the ServiceAccounts of its programs
 
 	argoController *appsv1.Deployment  // nil unless it runs
 	reachable      *portforward.Target // the API; nil unless ports can be forwarded to it
@@ -282,6 +284,11 @@ func (e *examination) policies(ctx context.Context) Finding {
 	if err != nil {
 		return unasked(check, err)
 	}
+	for _, namespace := range e.Scope.Namespaces {
+		if refusal := unreadable[namespace+"/"]; refusal != nil {
+			return unasked(check, refusal)
+		}
+	}
 	if len(unreadable) > 0 {
 		names := make([]string, 0, len(unreadable))
 		for name := range unreadable {
@@ -422,6 +429,9 @@ func (e *examination) look(ctx context.Context) Finding {
 	if err := e.settings(ctx, sets.Items); err != nil {
 		return unasked(check, err)
 	}
+	if stuck, ok := e.outdatedPod(ctx, check, sets.Items); ok {
+		return stuck
+	}
 	if cause, ok := e.cannotStart(ctx, check); ok {
 		return cause
 	}
@@ -433,11 +443,15 @@ func (e *examination) look(ctx context.Context) Finding {
 
 // readArgs reads the flags that all programs of an installation share.
 func (e *examination) readArgs(pod *corev1.PodSpec) {
+	e.accounts = append(e.accounts, pod.ServiceAccountName)
 	for _, c := range pod.Containers {
 		for _, arg := range c.Args {
 			e.readOnly = e.readOnly || strings.TrimLeft(arg, "-") == "read-only"
 			if names, ok := strings.CutPrefix(strings.TrimLeft(arg, "-"), "watch-namespaces="); ok {
 				e.watched = strings.Split(names, ",")
+			}
+			if entries, ok := strings.CutPrefix(strings.TrimLeft(arg, "-"), "defaults="); ok {
+				e.entries = entries
 			}
 		}
 	}
@@ -573,12 +587,7 @@ func (e *examination) components(ctx context.Context) Finding {
 	if len(troubles) == 0 {
 		return Finding{check, OK, message, ""}
 	}
-	const shown = 3
-	more := ""
-	if len(troubles) > shown {
-		more = fmt.Sprintf("; and %d more", len(troubles)-shown)
-	}
-	return Finding{check, Warning, message, "not scaled: " + strings.Join(troubles[:min(shown, len(troubles))], "; ") + more}
+	return Finding{check, Warning, message, "not scaled: " + some(troubles, "; ")}
 }
 
 // scalesOnMetric reports whether an autoscaler, which may be nil, has a metric that needs no requests.

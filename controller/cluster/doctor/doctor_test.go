@@ -16,6 +16,7 @@ import (
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/clustertest"
 	"github.com/self-scaling/self-scaling/controller/cluster/doctor"
+	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
 var now = time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC)
@@ -29,9 +30,10 @@ var argo = []clustertest.Kind{
 
 // core are resources that only these checks read.
 var core = []clustertest.Kind{{APIVersion: "v1", Kind: "Secret", Resource: "secrets"}, {APIVersion: "v1", Kind: "Namespace", Resource: "namespaces"},
-	{APIVersion: "admissionregistration.k8s.io/v1", Kind: "MutatingWebhookConfiguration", Resource: "mutatingwebhookconfigurations"}}
+	{APIVersion: "admissionregistration.k8s.io/v1", Kind: "MutatingWebhookConfiguration", Resource: "mutatingwebhookconfigurations"},
+	{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinition", Resource: "customresourcedefinitions"}}
 
-const whole = `apiVersion: v1
+var whole = string(v1alpha1.CRD) + "\n---\n" + string(v1alpha1.EventCRD) + "\n---\n" + `apiVersion: v1
 kind: Namespace
 metadata: {name: release, labels: {pod-security.kubernetes.io/enforce: restricted}}
 ---
@@ -138,8 +140,8 @@ status: {conditions: [{type: Ready, status: "True"}]}
 
 func TestAWholeInstallationHasNoFindings(t *testing.T) {
 	ok, rest := examine(t, kinds(), whole, nil)
-	if diff := cmp.Diff([]string(nil), rest); diff != "" || ok != 12 {
-		t.Errorf("%d checks are ok, want 12; the rest (-want +got):\n%s", ok, diff)
+	if diff := cmp.Diff([]string(nil), rest); diff != "" || ok != 13 {
+		t.Errorf("%d checks are ok, want 13; the rest (-want +got):\n%s", ok, diff)
 	}
 }
 
@@ -161,8 +163,8 @@ func TestOnlyWhatTheInstallationNeedsIsChecked(t *testing.T) {
 	}{
 		{"a cluster without an installation", kinds(), without("namespace: release") + "---\n", 7},
 		{"one pod", append(clustertest.Kinds(), core...), strings.Replace(without("kind: Secret", "kind: CronWorkflow"),
-			"kind: Deployment\nmetadata: {name: self-scaling-controller", "kind: StatefulSet\nmetadata: {name: self-scaling-standalone", 1), 9},
-		{"plain Jobs", append(clustertest.Kinds(), core...), without("CronWorkflow") + config, 10},
+			"kind: Deployment\nmetadata: {name: self-scaling-controller", "kind: StatefulSet\nmetadata: {name: self-scaling-standalone", 1), 10},
+		{"plain Jobs", append(clustertest.Kinds(), core...), without("CronWorkflow") + config, 11},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if ok, rest := examine(t, tt.kinds, tt.documents, nil); ok != tt.ok || len(rest) > 0 {
@@ -172,6 +174,23 @@ func TestOnlyWhatTheInstallationNeedsIsChecked(t *testing.T) {
 	}
 }
 
+// withArgument returns a whole installation whose controller has an argument.
+func withArgument(arg string) string {
+	return strings.Replace(whole, "status: {readyReplicas: 2}", fmt.Sprintf("spec: {template: {spec: {containers: [{name: a, args: [%q]}]}}}\nstatus: {readyReplicas: 2}", arg), 1)
+}
+
+const outdatedPod = `
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: standalone, namespace: release, labels: {app.kubernetes.io/part-of: self-scaling}}
+status: {updateRevision: corrected}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: standalone-0, namespace: release, labels: {controller-revision-hash: broken}}
+`
+
 func TestEveryLackIsNamedWithARemedy(t *testing.T) {
 	for _, tt := range []struct {
 		name      string
@@ -180,6 +199,13 @@ func TestEveryLackIsNamedWithARemedy(t *testing.T) {
 		want      []string // parts of the one finding
 	}{
 		{"no metrics of any pod", kinds(), without("kind: PodMetrics\n"), []string{"metrics API warning:", "metrics-server"}},
+		{"an old CRD of policies", kinds(), strings.ReplaceAll(whole, " budget:", " other:"), []string{"CRDs failure:", "spec.budget, spec.components.budget", "files/scalingpolicies.yaml"}},
+		{"an old CRD of events", kinds(), strings.ReplaceAll(whole, " rampDown:", " other:"), []string{"CRDs failure:", "spec.rampDown", "files/scalingevents.yaml"}},
+		{"no CRD of events", kinds(), without("kind: ScalingEvent\n"), []string{"CRDs failure:", "scalingevents.self-scaling.github.io is not installed"}},
+		{"an entry that selects nothing", kinds(), withArgument(`-defaults=[{"namespaces":["shpo"]}]`), []string{"defaults warning:", "defaults[0] selects no workload in the namespace shpo"}},
+		{"an invalid entry", kinds(), withArgument(`-defaults=[{"budget":0}]`), []string{"defaults failure:", "defaults[0] is invalid"}},
+		{"a watched namespace is gone", kinds(), withArgument("-watch-namespaces=gone"), []string{"watched namespaces failure:", "namespace gone does not exist", "watchNamespaces"}},
+		{"a pod that is not replaced", kinds(), without("name: self-scaling-controller") + outdatedPod, []string{"installation failure:", "before the last upgrade", "delete pod standalone-0"}},
 		{"no admission", kinds(), without("kind: MutatingWebhook"), []string{"Floors warning:", "may delete the pods", "keepFloors"}},
 		{"a webhook without a certificate", kinds(), strings.Replace(whole, "caBundle: eA==", "", 1), []string{"Floors warning:", "has no certificate"}},
 		{"a pause", kinds(), whole + "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: self-scaling-pause, namespace: release}\n", []string{"Floors warning:", "resume --all"}},

@@ -5,11 +5,29 @@ import (
 	"fmt"
 	"slices"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 
 	"github.com/self-scaling/self-scaling/controller/cluster/slim"
 )
+
+// outdatedPod finds a standalone pod of an earlier revision that is not Ready. A StatefulSet with the policy
+// OrderedReady never replaces it, so its problem may already be corrected.
+func (e *examination) outdatedPod(ctx context.Context, check string, sets []appsv1.StatefulSet) (Finding, bool) {
+	for i := range sets {
+		s := &sets[i]
+		if s.Status.ReadyReplicas > 0 || s.Status.UpdateRevision == "" {
+			continue
+		}
+		pod, err := slim.Get[corev1.Pod](ctx, e.client, slim.Path("v1", s.Namespace, "pods", s.Name+"-0"))
+		if err == nil && pod.DeletionTimestamp == nil && pod.Labels[appsv1.StatefulSetRevisionLabel] != s.Status.UpdateRevision {
+			return Finding{check, Failure, fmt.Sprintf("pod %s/%s is not Ready, and still has the settings from before the last upgrade or rollback", pod.Namespace, pod.Name),
+				fmt.Sprintf("replace it, which keeps its volume: kubectl --namespace=%s delete pod %s", pod.Namespace, pod.Name)}, true
+		}
+	}
+	return Finding{}, false
+}
 
 // cannotStart names the image or the StorageClass that a pod of the installation waits for. It reports
 // false if there is none, or if that cannot be read.

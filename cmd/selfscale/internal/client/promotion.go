@@ -8,9 +8,9 @@ import (
 // tableOfPromotions lists components in mode Shadow, those that are ready for mode Auto first.
 func tableOfPromotions(all []wire.Component) *cli.Table {
 	t := cli.NewTable(cli.Left("COMPONENT"), cli.Left("READY FOR AUTO"), cli.Left("MESSAGE"))
-	for _, group := range []string{"yes", "no", "unknown"} {
+	for _, group := range []string{"yes", "no", "unknown", "already set"} {
 		for i := range all {
-			if ready, why := readiness(all[i].Promotion); ready == group {
+			if ready, why := readiness(&all[i]); ready == group {
 				t.Row(name(all[i].ID), ready, why)
 			}
 		}
@@ -18,8 +18,11 @@ func tableOfPromotions(all []wire.Component) *cli.Table {
 	return t
 }
 
-func readiness(p *wire.Promotion) (ready, why string) {
+func readiness(c *wire.Component) (ready, why string) {
+	p := c.Promotion
 	switch {
+	case c.Withheld != "":
+		return "already set", c.Withheld
 	case p == nil:
 		return "unknown", "The controller has not evaluated its results yet."
 	case p.Ready:
