@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
@@ -131,11 +133,42 @@ func (c cluster) install(ctx context.Context, registry, tag string, values []str
 	}
 	fmt.Fprintf(out, "installing the Helm release %s in the context %s\n", release, c.context)
 	cmd := exec.CommandContext(ctx, "helm", append(args, values...)...)
-	cmd.Stdout, cmd.Stderr = out, out
-	if err := cmd.Run(); err != nil {
+	shared := &lockedWriter{w: out}
+	cmd.Stdout, cmd.Stderr = shared, shared
+	// Helm needs a moment to record an interruption. Otherwise, the release stays locked.
+	cmd.Cancel = func() error { return interrupt(cmd.Process) }
+	cmd.WaitDelay = time.Minute
+	stop := c.showProgress(ctx, shared)
+	err := cmd.Run()
+	stop()
+	if ctx.Err() != nil {
+		return errors.New("the installation was interrupted; run the same command to continue")
+	}
+	if err != nil {
 		return fmt.Errorf("helm has failed; `kubectl --namespace %s describe pods` shows why a pod does not start: %w", release, err)
 	}
 	return nil
+}
+
+func interrupt(p *os.Process) error {
+	if p.Signal(os.Interrupt) != nil { // Windows has no such signal
+		return p.Kill()
+	}
+	return nil
+}
+
+// refuseLocked returns an error if Helm would refuse the release, because an earlier Helm still runs or was killed.
+func (c cluster) refuseLocked(ctx context.Context) error {
+	text, err := output(exec.CommandContext(ctx, "helm", "status", release, "--output=json", "--kube-context", c.context, "--namespace", release))
+	var status struct {
+		Version int
+		Info    struct{ Status string }
+	}
+	if err != nil || json.Unmarshal([]byte(text), &status) != nil || !strings.HasPrefix(status.Info.Status, "pending-") {
+		return nil // refuseOtherMode reports a Helm that fails
+	}
+	remedy := fmt.Sprintf("kubectl --context %s --namespace %s delete secret sh.helm.release.v1.%[2]s.v%d", c.context, release, status.Version)
+	return fmt.Errorf("the release is %s. If no other Helm is running, the last one was killed. Then remove its record, and try again:\n  %s", status.Info.Status, remedy)
 }
 
 // refuseOtherMode returns an error if the release exists and is not standalone. An upgrade would
@@ -189,7 +222,7 @@ func buildAndInstall(ctx context.Context, o options, registry string, values []s
 	if err := c.complete(ctx, &o); err != nil {
 		return err
 	}
-	if err := errors.Join(o.validate(), c.missing(ctx, o.load, values), c.refuseOtherMode(ctx)); err != nil {
+	if err := errors.Join(o.validate(), c.missing(ctx, o.load, values), c.refuseOtherMode(ctx), c.refuseLocked(ctx)); err != nil {
 		return err
 	}
 	tag, err := o.provide(ctx, registry, "selfscale", out)
