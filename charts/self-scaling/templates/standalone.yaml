@@ -1,6 +1,47 @@
 {{- if eq .Values.mode "standalone" }}
 {{- $login := include "self-scaling.loginSecret" . }}
 {{- $v := .Values.standalone }}
+{{- /* With the policy OrderedReady, a StatefulSet never replaces a pod that is not Ready, whatever an upgrade
+has corrected. Parallel does, but the field cannot be changed. So only a StatefulSet that is known to be new
+gets it. Without a cluster to look at, as under Argo CD, that is never known. */}}
+{{- $existing := lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-standalone" (include "self-scaling.fullname" .)) }}
+{{- $parallel := eq (dig "spec" "podManagementPolicy" "" $existing) "Parallel" }}
+{{- if and (not $existing) .Values.rbac.create }}
+{{- $parallel = not (empty (lookup "v1" "Namespace" "" "kube-system")) }}
+{{- end }}
+{{- /* An older one without a Ready pod is deleted before the upgrade, which then creates it again with the same
+volume. Helm does that for a hook of the same name. Flux may refuse two objects of one name. */}}
+{{- $flux := dig "metadata" "labels" "helm.toolkit.fluxcd.io/name" "" $existing }}
+{{- if and $existing (not $parallel) (not (dig "status" "readyReplicas" 0 $existing)) (not $flux) }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "self-scaling.metadata" (list . "standalone") | nindent 2 }}
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+spec:
+  replicas: 0
+  serviceName: {{ include "self-scaling.fullname" . }}-standalone
+  selector:
+    matchLabels:
+      {{- include "self-scaling.selectorLabels" (list . "replace") | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "self-scaling.selectorLabels" (list . "replace") | nindent 8 }}
+    spec:
+      securityContext:
+        {{- include "self-scaling.podSecurityContext" . | nindent 8 }}
+      containers:
+        - name: selfscale
+          image: {{ include "self-scaling.image" (list . "standalone") }}
+          resources:
+            {{- toYaml $v.resources | nindent 12 }}
+          securityContext:
+            {{- include "self-scaling.securityContext" . | nindent 12 }}
+---
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -8,6 +49,9 @@ metadata:
 spec:
   # The volume's folder has one writer.
   replicas: 1
+  {{- if $parallel }}
+  podManagementPolicy: Parallel
+  {{- end }}
   serviceName: {{ include "self-scaling.fullname" . }}-standalone
   selector:
     matchLabels:
