@@ -20,7 +20,7 @@ const (
 // EventStatus is the check of a ScalingEvent, its progress and its result. The controller also keeps here
 // what must not be measured again after a restart.
 type EventStatus struct {
-	ObservedGeneration int64      `json:"observedGeneration,omitempty" doc:"The generation of the spec that this status is about."`
+	ObservedGeneration int64      `json:"observedGeneration,omitempty" doc:"The generation of the spec that this status is about. In the cluster, only the conditions have it, so that no deployment waits for the controller."`
 	Phase              EventPhase `json:"phase,omitempty" doc:"Scheduled, RampingUp, Active, RampingDown, Ended or Invalid."`
 	Message            string     `json:"message,omitempty" doc:"The state in a sentence."`
 	Amount             string     `json:"amount,omitempty" doc:"What the event asks for, in words."`

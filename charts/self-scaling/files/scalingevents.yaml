@@ -393,6 +393,8 @@ spec:
                 type: string
               observedGeneration:
                 description: The generation of the spec that this status is about.
+                  In the cluster, only the conditions have it, so that no deployment
+                  waits for the controller.
                 format: int64
                 type: integer
               phase:

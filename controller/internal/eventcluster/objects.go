@@ -94,6 +94,13 @@ func Decode(u *unstructured.Unstructured) *event.Object {
 	if convert(u.Object["status"], &o.Status) != nil {
 		o.Status = schemas.EventStatus{}
 	}
+	// Helm and Flux would wait for status.observedGeneration after each edit, so only the conditions store it. A
+	// status of an earlier release has it, and so counts as outdated.
+	if o.Status.ObservedGeneration != 0 {
+		o.Status.ObservedGeneration = 0
+	} else if len(o.Status.Conditions) > 0 {
+		o.Status.ObservedGeneration = o.Status.Conditions[0].ObservedGeneration
+	}
 	return o
 }
 
@@ -138,8 +145,11 @@ func (c *Cluster) Delete(ctx context.Context, namespace, name string) error {
 
 // SetStatus implements [event.Cluster]. Unlike an apply, its merge patch also passes a CRD that lacks a new field.
 func (c *Cluster) SetStatus(ctx context.Context, o *event.Object, status *schemas.EventStatus) error {
-	was, _ := json.Marshal(o.Status) // it was JSON before
-	is, err := json.Marshal(status)
+	before, after := o.Status, *status
+	before.ObservedGeneration = 1 // so that the patch removes it, see Decode
+	after.ObservedGeneration = 0
+	was, _ := json.Marshal(before) // it was JSON before
+	is, err := json.Marshal(after)
 	if err != nil {
 		return err
 	}
