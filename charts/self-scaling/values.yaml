@@ -515,7 +515,7 @@ standalone:
 
 # The hooks of helm uninstall. They restore your own HPA settings, delete the HPAs that self-scaling has
 # made, and finally remove all runs. They use the image of the controller or of the standalone pod. Their
-# RBAC permissions exist only while they run.
+# ServiceAccounts exist only while they run.
 restore:
   # -- Runs the hooks. Without them, floors stay on your autoscalers after an uninstall, until you run
   # selfscale release --all.

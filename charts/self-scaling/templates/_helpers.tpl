@@ -406,6 +406,7 @@ command: {{ ternary "[/bin/selfscale, hook]" "[/bin/controller]" $standalone }}
 {{/* Rules that values.schema.json cannot hold. */}}
 {{- define "self-scaling.validate" -}}
 {{- include "self-scaling.validateReadOnly" . -}}
+{{- include "self-scaling.validateWatched" . -}}
 {{- if gt (len (include "self-scaling.fullname" .)) 36 -}}
 {{- fail (printf "fullnameOverride must have at most 36 characters, but is %q" .Values.fullnameOverride) -}}
 {{- end -}}

@@ -3,13 +3,18 @@
 release is deleted, so that a failure leaves the release as it was; and once more after, when
 nobody is left with the right to write a floor or to start a run: then it first removes what
 the programs have made by themselves, and takes the floors back that a run under way has
-written meanwhile. All that it needs is made for it and goes with it. Each hook has objects of
-its own, because Argo CD before 3.3.3 skips one that belongs to two. */}}
+written meanwhile. All that it needs is made for it and goes with it, except for the Roles at the
+end of this file. Each hook has objects of its own, because Argo CD before 3.3.3 skips one that
+belongs to two. */}}
+{{- $role := include "self-scaling.grant" (list . "uninstall") }}
+{{- $hasRoles := and .Values.rbac.create .Values.watchNamespaces }}
+{{- $accounts := list }}
 {{- range $when, $job := dict "pre-delete" "restore" "post-delete" "remove" }}
 {{- $hook := dict "helm.sh/hook" $when "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- /* An administrator's own Roles are bound to one account. */}}
 {{- $shared := not $.Values.rbac.create }}
 {{- $account := $.Values.restore.serviceAccount.name | default (printf "%s-%s" (include "self-scaling.fullname" $) (ternary "restore" $job $shared)) }}
+{{- $accounts = append $accounts $account }}
 {{- if not (or $.Values.restore.serviceAccount.name (and $shared (eq $job "remove"))) }}
 ---
 apiVersion: v1
@@ -21,9 +26,9 @@ metadata:
 automountServiceAccountToken: true
 {{- end }}
 {{- if $.Values.rbac.create }}
-{{- $watched := $.Values.watchNamespaces | default (list "") }}
 {{- /* Events count in the namespace of the release, too. */}}
-{{- range $namespace := ternary (append $watched $.Release.Namespace | uniq) $watched (not (empty $.Values.watchNamespaces)) }}
+{{- if not (has $.Release.Namespace $.Values.watchNamespaces) }}
+{{- $namespace := ternary "" $.Release.Namespace (empty $.Values.watchNamespaces) }}
 {{- $kind := ternary "Role" "ClusterRole" (ne $namespace "") }}
 {{- $name := include "self-scaling.grant" (list $ $job) }}
 ---
@@ -40,7 +45,7 @@ metadata:
   annotations:
     {{- toYaml (merge (dict "helm.sh/hook-weight" "-10") $hook) | nindent 4 }}
 rules:
-{{- include (ternary "self-scaling.rules.restore" "self-scaling.rules.forgetEvents" (has $namespace $watched)) $ | indent 2 }}
+{{- include (ternary "self-scaling.rules.restore" "self-scaling.rules.forgetEvents" (eq $namespace "")) $ | indent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}Binding
@@ -134,6 +139,12 @@ spec:
             {{- if and (eq $job "remove") (eq $.Values.mode "cluster") }}
             - -remove={{ include "self-scaling.fullname" $ }}
             {{- end }}
+            {{- if $hasRoles }}
+            - -role={{ $role }}
+            {{- if eq $job "remove" }}
+            - -delete-role
+            {{- end }}
+            {{- end }}
             - -log-format=json
           resources:
             {{- toYaml $.Values.restore.resources | nindent 12 }}
@@ -147,5 +158,47 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- end }}
+{{- /* The rights in the watched namespaces are no hooks: Helm could not create one in a namespace that has
+been deleted, and the whole uninstall would fail. They are bound to accounts that exist only while the
+hooks run. Helm keeps them for the last hook, which deletes them. */}}
+{{- range $namespace := ternary .Values.watchNamespaces list (not (empty $hasRoles)) }}
+{{- range $kind := list "Role" "RoleBinding" }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}
+metadata:
+  name: {{ $role }}
+  namespace: {{ $namespace }}
+  labels:
+    {{- include "self-scaling.labels" $ | nindent 4 }}
+    {{- include "self-scaling.selectorLabels" (list $ "uninstall") | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+{{- if eq $kind "Role" }}
+rules:
+{{- include "self-scaling.rules.restore" $ | indent 2 }}
+  # This Role itself, and its binding.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [roles]
+    resourceNames: [{{ $role }}]
+    verbs: [get, delete]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    resourceNames: [{{ $role }}]
+    verbs: [patch, delete]
+{{- else }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $role }}
+subjects:
+  {{- range uniq $accounts }}
+  - kind: ServiceAccount
+    name: {{ . }}
+    namespace: {{ $.Release.Namespace }}
+  {{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

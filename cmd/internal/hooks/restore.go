@@ -23,7 +23,8 @@ Restores the user's own minimum in every autoscaler, and deletes the autoscalers
 self-scaling made. Their workloads keep the number of replicas that they have. The status
 of each policy then says that its floors were released.
 A step that fails is repeated until -timeout, unless a repetition cannot help.
-It can be repeated, and needs no store.
+It can be repeated, and needs no store. A watched namespace that is deleted or forbidden is
+named in a warning. If all of them are, the command fails, unless -role is given.
 
 With -remove, the command first deletes the objects that the programs of an installation
 have made in its namespace, and waits until their pods have ended. Use it when everything
@@ -40,13 +41,16 @@ func Restore(ctx context.Context, program, version string, args []string, stdout
 		log     command.Log
 		version bool
 	}
-	var installation string
+	var installation, role string
+	var deleteRole bool
 	timeout := 4 * time.Minute
 	flags := flag.NewFlagSet("restore", flag.ContinueOnError)
 	c.scope.Register(flags)
 	c.log.Register(flags)
 	flags.BoolVar(&c.version, "version", false, "print the version and end")
 	flags.StringVar(&installation, "remove", "", "`name` of the installation in -namespace whose runs, Lease and pods of tests are deleted as well")
+	flags.StringVar(&role, "role", "", "`name` of the Role that the chart has made for this command in each watched namespace")
+	flags.BoolVar(&deleteRole, "delete-role", false, "delete the Role of -role and its RoleBinding at the end")
 	flags.DurationVar(&timeout, "timeout", timeout, "when to give up")
 	if err := command.Parse(flags, program+restoreHelp, args, stdout); err != nil {
 		return err
@@ -64,6 +68,9 @@ func Restore(ctx context.Context, program, version string, args []string, stdout
 	}
 	if installation != "" && c.scope.Namespace == "" {
 		return schemas.Errorf(schemas.CodeInvalidConfig, "flag -remove needs the flag -namespace")
+	}
+	if deleteRole && role == "" {
+		return schemas.Errorf(schemas.CodeInvalidConfig, "flag -delete-role needs the flag -role")
 	}
 	scope, err := c.scope.Scope()
 	if err != nil {
@@ -88,7 +95,11 @@ func Restore(ctx context.Context, program, version string, args []string, stdout
 		n += released
 		return err
 	})
-	if err != nil {
+	// Without the chart's Role, a refusal everywhere is more likely a mistake in the administrator's own Roles.
+	var unread *bind.UnreadError
+	if errors.As(err, &unread) && (role != "" || len(unread.Namespaces) < len(scope.Namespaces)) {
+		log.Warn("if these namespaces still exist, restore their autoscalers with selfscale release --all", "error", err)
+	} else if err != nil {
 		return errors.Join(left, fmt.Errorf("%d floors were given back, but not all: %w", n, err))
 	}
 	if err := uninstall.Forget(ctx, client, scope.Namespaces...); err != nil { // which must not stop an uninstall
@@ -96,6 +107,11 @@ func Restore(ctx context.Context, program, version string, args []string, stdout
 	}
 	if err := uninstall.ForgetEvents(ctx, client, scope.Namespaces...); err != nil {
 		log.Warn("some ScalingEvents still show the released floors", "error", err)
+	}
+	if deleteRole && left == nil { // another attempt would need it
+		if err := uninstall.DeleteRole(ctx, client, role, scope.Namespaces...); err != nil {
+			log.Warn("the Role of the uninstall is left in some namespaces", "error", err)
+		}
 	}
 	_, err = fmt.Fprintf(stdout, "%s: %d floors were given back\n", program, n)
 	return errors.Join(left, err)

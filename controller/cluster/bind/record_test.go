@@ -163,7 +163,7 @@ func TestAnInstallationTouchesOnlyItsOwnRecords(t *testing.T) {
 	f.mustBind(5, now.Add(time.Hour)) // that one is gone
 	f.client.Installation = ""
 	got, err := bind.ListBorrowed(t.Context(), f.client, "default")
-	want := []bind.Borrowed{{Namespace: "default", Autoscaler: "HorizontalPodAutoscaler/web", Changes: []string{"minReplicas 5 -> 2", "averageUtilization 80 -> 60", "stabilizationWindowSeconds 30 -> 60"}}}
+	want := []bind.Borrowed{{Namespace: "default", Component: "default/shop/web", Autoscaler: "HorizontalPodAutoscaler/web", Changes: []string{"minReplicas 5 -> 2", "averageUtilization 80 -> 60", "stabilizationWindowSeconds 30 -> 60"}}}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}

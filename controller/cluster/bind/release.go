@@ -1,15 +1,21 @@
 package bind
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 	"github.com/self-scaling/self-scaling/internal/floor"
+	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // ReleaseAll releases every floor and deletes every autoscaler that self-scaling
@@ -18,16 +24,49 @@ import (
 // number of replicas. It continues after an error, and returns the number of released
 // floors and all errors.
 //
+// If the only trouble is that namespaces refuse to be read, the error is an [UnreadError].
+//
 // A client with a [cluster.Client.Installation] leaves the records of other installations alone.
 func ReleaseAll(ctx context.Context, client *cluster.Client, namespaces ...string) (int, error) {
-	n, err := everywhere(ctx, client, time.Time{}, floor.Remove, namespaces)
-	return n, errors.Join(err, forgetCopies(ctx, client, namespaces))
+	all, unread, err := listReadable(ctx, client, namespaces)
+	if err != nil {
+		return 0, err
+	}
+	n, err := everywhere(ctx, client, all, time.Time{}, floor.Remove, namespaces)
+	return n, cmp.Or(errors.Join(err, forgetCopies(ctx, client, namespaces)), unread.orNil())
+}
+
+// UnreadError names the namespaces that are gone or forbidden. All others have been handled.
+type UnreadError struct{ Namespaces []string }
+
+// Error names the namespaces.
+func (e *UnreadError) Error() string {
+	return "the autoscalers in " + strings.Join(e.Namespaces, ", ") + " were not checked, because the namespace is deleted or may not be read"
+}
+
+func (e *UnreadError) orNil() error {
+	if len(e.Namespaces) == 0 {
+		return nil
+	}
+	return schemas.WithCode(schemas.CodeInvalidConfig, e)
+}
+
+// listReadable returns the autoscalers of the namespaces that may be read, and names the others.
+func listReadable(ctx context.Context, client *cluster.Client, namespaces []string) (*cluster.Autoscalers, *UnreadError, error) {
+	all, err := client.Autoscalers(ctx, namespaces...)
+	if len(namespaces) > 0 && apierrors.IsForbidden(err) { // by each of them
+		return cluster.NewAutoscalers(), &UnreadError{namespaces}, nil
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return all, &UnreadError{slices.Sorted(maps.Keys(all.Unread()))}, nil
 }
 
 // forgetCopies removes the records from the HPAs of ScaledObjects. KEDA copies annotations to them, and
 // does not notice when some of them go.
 func forgetCopies(ctx context.Context, client *cluster.Client, namespaces []string) error {
-	all, err := client.Autoscalers(ctx, namespaces...)
+	all, _, err := listReadable(ctx, client, namespaces)
 	if err != nil {
 		return err
 	}
@@ -39,14 +78,14 @@ func forgetCopies(ctx context.Context, client *cluster.Client, namespaces []stri
 // ReleaseTuning gives back every target and window, and leaves the floors. They are safe only while a
 // controller writes live floors. It returns the number of changed autoscalers and all errors.
 func ReleaseTuning(ctx context.Context, client *cluster.Client, now time.Time, namespaces ...string) (int, error) {
-	return everywhere(ctx, client, now, floor.Untune, namespaces)
-}
-
-func everywhere(ctx context.Context, client *cluster.Client, now time.Time, v floor.Action, namespaces []string) (int, error) {
 	all, err := client.Autoscalers(ctx, namespaces...)
 	if err != nil {
 		return 0, err
 	}
+	return everywhere(ctx, client, all, now, floor.Untune, namespaces)
+}
+
+func everywhere(ctx context.Context, client *cluster.Client, all *cluster.Autoscalers, now time.Time, v floor.Action, namespaces []string) (int, error) {
 	list, wished := inScope(all, client.Installation, namespaces), always(wish{Intent: floor.Intent{Action: v}})
 	if v == floor.Untune {
 		list = slices.DeleteFunc(list, func(a *cluster.Autoscaler) bool { return !a.HasTarget() && !a.HasWindow() })
@@ -61,17 +100,30 @@ type Borrowed struct {
 	Autoscaler string `json:"autoscaler"`
 	// Changes are clauses such as "minReplicas 6 -> 2".
 	Changes []string `json:"changes"`
+	// Component is the workload that its record names, as in shop/store/web.
+	Component string `json:"component,omitempty"`
 }
 
-// ListBorrowed returns what [ReleaseAll] would do. It changes nothing.
+// ListBorrowed returns what [ReleaseAll] would do. It changes nothing. With an [UnreadError], it returns
+// the autoscalers of the other namespaces.
 func ListBorrowed(ctx context.Context, client *cluster.Client, namespaces ...string) ([]Borrowed, error) {
-	all, err := client.Autoscalers(ctx, namespaces...)
+	return listChanges(ctx, client, floor.Remove, namespaces)
+}
+
+// ListUnrestored is [ListBorrowed] for a pause, which keeps the autoscalers that self-scaling has created. Only
+// their settings count, and not their annotations.
+func ListUnrestored(ctx context.Context, client *cluster.Client, namespaces ...string) ([]Borrowed, error) {
+	return listChanges(ctx, client, floor.Withdraw, namespaces)
+}
+
+func listChanges(ctx context.Context, client *cluster.Client, action floor.Action, namespaces []string) ([]Borrowed, error) {
+	all, unread, err := listReadable(ctx, client, namespaces)
 	if err != nil {
 		return nil, err
 	}
 	out := []Borrowed{}
 	for _, a := range inScope(all, client.Installation, namespaces) {
-		q := plan(a, wish{Intent: floor.Intent{Action: floor.Remove, Installation: client.Installation}}, time.Time{})
+		q := plan(a, wish{Intent: floor.Intent{Action: action, Installation: client.Installation}}, time.Time{})
 		var changes []string
 		for i, name := range [...]string{a.Field(), "averageUtilization", "stabilizationWindowSeconds"} {
 			if f := q.record.Fields[i]; f.Changes() {
@@ -79,16 +131,16 @@ func ListBorrowed(ctx context.Context, client *cluster.Client, namespaces ...str
 			}
 		}
 		switch {
-		case !q.due():
+		case !q.due(), action == floor.Withdraw && len(changes) == 0:
 			continue
 		case q.Deleted:
 			changes = []string{"delete it: self-scaling has created it"}
 		case len(changes) == 0:
 			changes = []string{"remove the annotations"}
 		}
-		out = append(out, Borrowed{a.Object.GetNamespace(), a.String(), changes})
+		out = append(out, Borrowed{a.Object.GetNamespace(), a.String(), changes, a.Object.GetAnnotations()[cluster.AnnotationComponent]})
 	}
-	return out, nil
+	return out, unread.orNil()
 }
 
 // Release restores the user's number and target in one autoscaler and removes the annotations.
