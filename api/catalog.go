@@ -18,6 +18,14 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
+// PartReader is implemented by [Services] for which a look at everything is expensive.
+type PartReader interface {
+	// Service returns the policy and the components of one service, as they are now.
+	Service(ctx context.Context, namespace, service string) (ServicePolicy, []wire.Component, error)
+	// ReadWorkloads looks for workloads, unless it has just done so, and reports whether it has. It changes nothing.
+	ReadWorkloads(ctx context.Context) (bool, error)
+}
+
 // catalog holds the components and policies as they were last seen.
 type catalog struct {
 	services Services
@@ -83,6 +91,50 @@ func (c *catalog) refresh(ctx context.Context, now time.Time) error {
 	k.index()
 	c.current.Store(k)
 	return nil
+}
+
+// rediscover is [catalog.refresh] with the workloads of now.
+func (c *catalog) rediscover(ctx context.Context, now time.Time) error {
+	reader, ok := c.services.(PartReader)
+	if !ok {
+		return nil
+	}
+	if read, err := reader.ReadWorkloads(ctx); err != nil || !read {
+		return err
+	}
+	return c.refresh(ctx, now)
+}
+
+// refreshService is [catalog.refresh] for one service. It reports false if that is not possible.
+func (c *catalog) refreshService(ctx context.Context, namespace, service string) bool {
+	reader, ok := c.services.(PartReader)
+	if !ok {
+		return false
+	}
+	c.refreshing.Lock()
+	defer c.refreshing.Unlock()
+	policy, components, err := reader.Service(ctx, namespace, service)
+	old := c.load()
+	at := slices.IndexFunc(old.policies, func(p ServicePolicy) bool { return p.Namespace == namespace && p.Service == service })
+	if err != nil || at < 0 {
+		return false
+	}
+	k := &known{components: make([]component, len(old.components)), policies: slices.Clone(old.policies), seen: true}
+	k.policies[at] = policy
+	for i := range old.components {
+		k.components[i].Component = old.components[i].Component
+	}
+	for i := range components {
+		known, ok := k.find(schemas.ComponentID(components[i].ID))
+		if !ok {
+			return false
+		}
+		known.Component = components[i]
+		known.PolicyVersion = componentTag(&policy.ServicePolicy, known.ID.Component)
+	}
+	k.index()
+	c.current.Store(k)
+	return true
 }
 
 // index fills in what follows from the components and policies.

@@ -15,7 +15,8 @@ import (
 type listComponentsInput struct {
 	wire.Conditional
 	Choice
-	Offset int `query:"offset" minimum:"0" maximum:"10000000" doc:"The number of workloads to leave out at the beginning. A cursor is better where workloads come and go"`
+	Offset int  `query:"offset" minimum:"0" maximum:"10000000" doc:"The number of workloads to leave out at the beginning. A cursor is better where workloads come and go"`
+	Fresh  bool `query:"fresh" doc:"Look for new workloads first. Otherwise, one may be missing for about a minute"`
 	wire.Page
 }
 
@@ -29,6 +30,11 @@ type position struct {
 func (s *Server) listComponents(ctx context.Context, in *listComponentsInput) (*encoded, error) {
 	if err := s.ready(ctx); err != nil {
 		return nil, fail(ctx, err)
+	}
+	if in.Fresh && in.Cursor == "" {
+		if err := s.catalog.rediscover(ctx, s.config.Clock.Now()); err != nil {
+			return nil, fail(ctx, err)
+		}
 	}
 	c := in.Choice
 	q := question("components", c.Namespace, c.Service, string(c.Mode), c.Search, c.State, c.Sort)

@@ -28,7 +28,7 @@ func (s *Server) fulfil(ctx context.Context, h http.Header, wanted []wish) error
 	for _, w := range wanted {
 		said = append(said, fmt.Sprintf("%s managed %t", w.name, w.managed))
 	}
-	err := s.change(ctx, func() (policies []ServicePolicy, err error) {
+	err := s.change(ctx, wire.ServicePath{}, func() (policies []ServicePolicy, err error) {
 		if err := s.catalog.refresh(ctx, s.config.Clock.Now()); err != nil {
 			return nil, err
 		}
@@ -45,8 +45,8 @@ func (s *Server) fulfil(ctx context.Context, h http.Header, wanted []wish) error
 }
 
 // change replaces policies by what make makes of them, again where somebody else was
-// faster.
-func (s *Server) change(ctx context.Context, make func() ([]ServicePolicy, error)) error {
+// faster. Only names the service, if the change is about just one.
+func (s *Server) change(ctx context.Context, only wire.ServicePath, make func() ([]ServicePolicy, error)) error {
 	for attempt := 1; ; attempt++ {
 		policies, err := make()
 		if err != nil {
@@ -56,7 +56,7 @@ func (s *Server) change(ctx context.Context, make func() ([]ServicePolicy, error
 			err = s.config.Services.Replace(ctx, policies)
 		}
 		if err == nil {
-			s.refreshCatalog(ctx)
+			s.refreshAfterChange(ctx, only.Namespace, only.Service)
 			return nil
 		}
 		if schemas.CodeOf(err) != schemas.CodeConflict || attempt == attempts {

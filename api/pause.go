@@ -39,7 +39,7 @@ func (s *Server) addPause(api huma.API) {
 			if err := pauser.Pause(ctx, p.Namespace, p.Service, x.paused); err != nil {
 				return nil, fail(ctx, err)
 			}
-			s.refreshCatalog(ctx)
+			s.refreshAfterChange(ctx, p.Namespace, p.Service)
 			return &pauseOutput{wire.Pause{Namespace: p.Namespace, Service: p.Service, Paused: x.paused || pauser.AllPaused()}}, nil
 		}
 		huma.Register(api, s.operation(x.method, "/v1/pause/{namespace}/{service}", x.id+"-service", x.summary+" a service", update, http.StatusNotFound), set)

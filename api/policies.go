@@ -196,7 +196,7 @@ func (s *Server) patch(ctx context.Context, path wire.ServicePath, in *PolicyPat
 		return newProblem(http.StatusUnsupportedMediaType, "", "a change must be "+mergeType+" or "+jsonType)
 	}
 	infoOf(ctx).what = string(in.RawBody[:min(len(in.RawBody), 1000)])
-	return s.change(ctx, func() ([]ServicePolicy, error) {
+	return s.change(ctx, path, func() ([]ServicePolicy, error) {
 		p, err := s.policyOf(ctx, path)
 		if err != nil {
 			return nil, err

@@ -94,6 +94,14 @@ func (s *Server) Refresh(ctx context.Context) error {
 	return s.config.View.Refresh(ctx)
 }
 
+// refreshAfterChange refreshes the services that have changed. A look at all of them after each single change
+// would make a command that changes many quadratic.
+func (s *Server) refreshAfterChange(ctx context.Context, namespace, service string) {
+	if service == "" || !s.catalog.refreshService(ctx, namespace, service) {
+		s.refreshCatalog(ctx)
+	}
+}
+
 func (s *Server) refreshCatalog(ctx context.Context) {
 	if err := s.catalog.refresh(ctx, s.config.Clock.Now()); err != nil && ctx.Err() == nil {
 		s.config.Log.Warn("the components cannot be read; the server keeps those that it has", "error", err)

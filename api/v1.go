@@ -93,6 +93,7 @@ func (s *Server) addV1(api huma.API) {
 		})
 	s.addPolicies(api)
 	s.addPause(api)
+	s.addOverrides(api)
 	s.addScalingEvents(api)
 
 	huma.Register(api, answering[wire.DecisionList](api, filtered("/v1/decisions", "list-decisions", "The decisions, the newest first", "decisions")), s.listDecisions)

@@ -114,6 +114,8 @@ type Query struct {
 	// Page is the number of entries that the server sends at once, or 0 for its default. A
 	// long list needs fewer requests with the largest one, which is 500.
 	Page int
+	// Fresh makes the server look for new workloads before it lists the components.
+	Fresh bool
 }
 
 func (q Query) values() url.Values {
@@ -125,6 +127,9 @@ func (q Query) values() url.Values {
 		if value != "" {
 			v.Set(name, value)
 		}
+	}
+	if q.Fresh {
+		v.Set("fresh", "true")
 	}
 	for name, n := range map[string]int{"offset": q.Offset, "limit": q.Page} {
 		if n > 0 {

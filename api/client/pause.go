@@ -19,3 +19,8 @@ func (c *Client) Pause(ctx context.Context, namespace, service string, paused bo
 	}
 	return send[wire.Pause](ctx, c, method, path, nil, nil)
 }
+
+// Overrides returns the autoscalers that do not have their original settings now.
+func (c *Client) Overrides(ctx context.Context) (*wire.Overrides, error) {
+	return get[wire.Overrides](ctx, c, "v1/overrides", nil)
+}

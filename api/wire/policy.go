@@ -31,3 +31,17 @@ type Pause struct {
 	Service   string `json:"service,omitempty" doc:"Absent for the whole installation"`
 	Paused    bool   `json:"paused" doc:"Whether it is paused now. A service that is resumed stays paused as long as the installation is"`
 }
+
+// Overrides are the autoscalers that do not have their original settings.
+type Overrides struct {
+	Items  []Override `json:"items"`
+	Unread []string   `json:"unread,omitempty" doc:"The watched namespaces that were not checked, because they are deleted or may not be read"`
+}
+
+// Override is an autoscaler with a floor, or with another setting of self-scaling.
+type Override struct {
+	Namespace  string   `json:"namespace"`
+	Service    string   `json:"service,omitempty" doc:"The group of its workload"`
+	Autoscaler string   `json:"autoscaler" doc:"Its kind and name, such as HorizontalPodAutoscaler/web"`
+	Changes    []string `json:"changes" doc:"What a pause would restore, such as minReplicas 6 -> 2"`
+}

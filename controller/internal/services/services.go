@@ -19,6 +19,7 @@ import (
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 	"github.com/self-scaling/self-scaling/controller/internal/workloads"
 	"github.com/self-scaling/self-scaling/internal/policyspec"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -38,6 +39,7 @@ const every = time.Minute
 // Services implements [api.Services] and [api.TrainValuesStore].
 type Services struct {
 	client *cluster.Client
+	quick  *cluster.Client // with the limit bind.QPS, for what a person waits for
 	// namespace is the installation's own, where the train values are.
 	namespace string
 	options   Options
@@ -51,11 +53,16 @@ type Services struct {
 	set    atomic.Pointer[workloads.Set] // nil before the first time
 	// policies are those of the last look, or nil after a change.
 	policies atomic.Pointer[workloads.Policies]
+	// listed are those of the last look in any case.
+	listed atomic.Pointer[workloads.Policies]
+
+	overrides overrides
 }
 
 var (
 	_ api.Services         = (*Services)(nil)
 	_ api.TrainValuesStore = (*Services)(nil)
+	_ api.PartReader       = (*Services)(nil)
 )
 
 // New returns the services of a cluster. It makes no request.
@@ -66,8 +73,12 @@ func New(client *cluster.Client, namespace string, o Options) *Services {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	source := workloads.NewSource(workloads.Options{Client: client, Scope: o.Scope, Clock: o.Clock, Log: o.Log})
-	return &Services{client: client, namespace: namespace, options: o, looks: rate.NewLimiter(looks, 4*looks), source: source}
+	quick, err := client.WithLimit(bind.QPS)
+	if err != nil { // the same configuration has worked before
+		quick = client
+	}
+	source := workloads.NewSource(workloads.Options{Client: client, Quick: quick, Scope: o.Scope, Clock: o.Clock, Log: o.Log})
+	return &Services{client: client, quick: quick, namespace: namespace, options: o, looks: rate.NewLimiter(looks, 4*looks), source: source}
 }
 
 // workloads returns the workloads, read anew where they are older than maxAge.
@@ -95,8 +106,55 @@ func (s *Services) read(ctx context.Context, maxAge time.Duration) (*workloads.S
 		return nil, err
 	}
 	s.policies.Store(policies)
+	s.listed.Store(policies)
 	s.paused.Store(policies.AllPaused)
 	return set.Under(policies), nil
+}
+
+// readGroup is [Services.read] for one group, at a cost that does not grow with the cluster. The result may have
+// other groups, too.
+func (s *Services) readGroup(ctx context.Context, key cluster.ServiceKey) (*workloads.Set, error) {
+	all, listed := s.set.Load(), s.listed.Load()
+	if listed == nil {
+		return s.read(ctx, every)
+	}
+	group := *all
+	group.Components = componentsOf(all, key)
+	if len(group.Components) == 0 { // its namespace may not even be watched
+		return s.read(ctx, every)
+	}
+	group.Policies = s.source.GroupPolicies(ctx, listed, key)
+	if group.Policies == nil {
+		return s.read(ctx, every)
+	}
+	return &group, nil
+}
+
+func componentsOf(set *workloads.Set, key cluster.ServiceKey) (out []*cluster.Component) {
+	for _, c := range set.Components {
+		if workloads.GroupOf(c.ID) == key {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// ReadWorkloads implements [api.PartReader].
+func (s *Services) ReadWorkloads(ctx context.Context) (bool, error) {
+	before := s.set.Load()
+	after, err := s.workloads(ctx, 10*time.Second)
+	return after != before, err
+}
+
+// Service implements [api.PartReader].
+func (s *Services) Service(ctx context.Context, namespace, service string) (api.ServicePolicy, []wire.Component, error) {
+	key := cluster.ServiceKey{Namespace: namespace, Service: service}
+	set, err := s.readGroup(ctx, key)
+	if err != nil {
+		return api.ServicePolicy{}, nil, err
+	}
+	policy, err := policyIn(set, key)
+	return policy, s.describe(set, componentsOf(set, key)), err
 }
 
 // Components implements [api.Services].
@@ -105,8 +163,13 @@ func (s *Services) Components(ctx context.Context) ([]wire.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := make([]wire.Component, 0, len(set.Components))
-	for _, w := range set.Workloads() {
+	return s.describe(set, set.Components), nil
+}
+
+func (s *Services) describe(set *workloads.Set, components []*cluster.Component) []wire.Component {
+	out := make([]wire.Component, 0, len(components))
+	for _, c := range components {
+		w := set.Resolve(c)
 		own := set.Effective[workloads.GroupOf(w.ID)]
 		shown := component(w.Component, w.Policy, own, w.Problem)
 		shown.Paused, shown.Withheld = w.Paused, set.Effective.Withheld(w.Component)
@@ -118,7 +181,7 @@ func (s *Services) Components(ctx context.Context) ([]wire.Component, error) {
 		shown.NextFloor = wire.NewNextFloor(w.Policy.Announced, s.options.Clock.Now())
 		out = append(out, shown)
 	}
-	return out, nil
+	return out
 }
 
 func component(c *cluster.Component, policy schemas.Policy, set *v1alpha1.ScalingPolicy, problem error) wire.Component {
@@ -199,20 +262,22 @@ func none(key cluster.ServiceKey) api.ServicePolicy {
 // Policy implements [api.Services].
 func (s *Services) Policy(ctx context.Context, namespace, service string) (api.ServicePolicy, error) {
 	key := cluster.ServiceKey{Namespace: namespace, Service: service}
-	set, err := s.read(ctx, every)
+	set, err := s.readGroup(ctx, key)
 	if err != nil {
 		return api.ServicePolicy{}, err
 	}
+	return policyIn(set, key)
+}
+
+func policyIn(set *workloads.Set, key cluster.ServiceKey) (api.ServicePolicy, error) {
 	if p := set.Effective[key]; p != nil {
 		return PolicyOf(p), nil
 	}
-	if err := cmp.Or(set.Unreadable(key), set.Unread(namespace)); err != nil {
+	if err := cmp.Or(set.Unreadable(key), set.Unread(key.Namespace)); err != nil {
 		return api.ServicePolicy{}, err
 	}
-	if !slices.ContainsFunc(set.Components, func(c *cluster.Component) bool {
-		return c.ID.Namespace == namespace && c.ID.Service == service
-	}) {
-		return api.ServicePolicy{}, schemas.Errorf(schemas.CodeNotFound, "service %q: there is none in namespace %q", service, namespace)
+	if len(componentsOf(set, key)) == 0 {
+		return api.ServicePolicy{}, schemas.Errorf(schemas.CodeNotFound, "service %q: there is none in namespace %q", key.Service, key.Namespace)
 	}
 	return none(key), nil
 }
@@ -221,10 +286,6 @@ func (s *Services) Policy(ctx context.Context, namespace, service string) (api.S
 // server first looks at all of them without changing any, and what was changed when
 // one is refused after all is changed back.
 func (s *Services) Replace(ctx context.Context, wanted []api.ServicePolicy) error {
-	set, err := s.read(ctx, every)
-	if err != nil {
-		return err
-	}
 	type change struct {
 		from *v1alpha1.ScalingPolicy
 		spec v1alpha1.ScalingPolicySpec
@@ -233,6 +294,10 @@ func (s *Services) Replace(ctx context.Context, wanted []api.ServicePolicy) erro
 	for i := range wanted {
 		w := &wanted[i]
 		key := cluster.ServiceKey{Namespace: w.Namespace, Service: w.Service}
+		set, err := s.readGroup(ctx, key)
+		if err != nil {
+			return err
+		}
 		from := set.Effective[key]
 		if from == nil {
 			from = &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: cluster.PolicyName(key.Service) + s.client.PolicySuffix}}
@@ -246,9 +311,13 @@ func (s *Services) Replace(ctx context.Context, wanted []api.ServicePolicy) erro
 		}
 		changes = append(changes, change{from, spec})
 	}
-	for _, dryRun := range []bool{true, false} {
+	passes := []bool{true, false}
+	if len(changes) == 1 { // there is nothing to change back
+		passes = passes[1:]
+	}
+	for _, dryRun := range passes {
 		for i, c := range changes {
-			after, err := s.client.SetSpec(ctx, c.from, c.spec, dryRun)
+			after, err := s.quick.SetSpec(ctx, c.from, c.spec, dryRun)
 			if err != nil && !dryRun {
 				for _, done := range changes[:i] {
 					s.undo(ctx, done.from, done.spec)
@@ -286,10 +355,7 @@ func (s *Services) undo(ctx context.Context, changed *v1alpha1.ScalingPolicy, sp
 func holds(key cluster.ServiceKey, spec v1alpha1.ScalingPolicySpec, set *workloads.Set) error {
 	one := *set.Policies
 	one.Effective = cluster.Policies{key: {ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: cluster.PolicyName(key.Service)}, Spec: spec}}
-	for _, c := range set.Components {
-		if workloads.GroupOf(c.ID) != key {
-			continue
-		}
+	for _, c := range componentsOf(set, key) {
 		if err := one.Resolve(c).Problem; err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package services_test
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -287,7 +288,7 @@ func TestOutage(t *testing.T) {
 	_, err1 := s.Components(t.Context())
 	_, err2 := s.Policies(t.Context())
 	_, err3 := s.Policy(t.Context(), "prod", "shop")
-	err4 := s.Replace(t.Context(), nil)
+	err4 := s.Replace(t.Context(), []api.ServicePolicy{{ServicePolicy: wire.ServicePolicy{Namespace: "prod", Service: "shop"}}})
 	err5 := s.Discover(t.Context())
 	for i, err := range []error{err1, err2, err3, err4, err5} {
 		if schemas.CodeOf(err) != schemas.CodeUnavailable {
@@ -325,5 +326,34 @@ func TestAComponentInShadowHasTheControllersVerdict(t *testing.T) {
 	}
 	if diff := cmp.Diff(&wire.Promotion{Ready: true, Message: "It pays."}, all[0].Promotion); diff != "" {
 		t.Errorf("the promotion (-want +got):\n%s", diff)
+	}
+}
+
+func TestAChangeOfOneServiceListsNothing(t *testing.T) {
+	server, s, clock := open(t, workload("shop", "web"), workload("mail", "sender"), policies)
+	if _, err := s.Components(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	lists := server.Lists("scalingpolicies")
+	for _, service := range []string{"shop", "mail", "mail"} { // mail has no policy at first
+		p, err := s.Policy(t.Context(), "prod", service)
+		p.Settings.Mode = ptr(schemas.Off)
+		if err := errors.Join(err, s.Replace(t.Context(), []api.ServicePolicy{p})); err != nil {
+			t.Fatal(err)
+		}
+		_, components, err := s.Service(t.Context(), "prod", service)
+		if err != nil || len(components) != 1 || components[0].Policy.Mode != schemas.Off {
+			t.Errorf("%s has the components %+v (%v), want one in mode Off", service, components, err)
+		}
+	}
+	if n := server.Lists("scalingpolicies") - lists; n != 0 {
+		t.Errorf("the policies were listed %d times", n)
+	}
+
+	server.Load("kubectl", workload("news", "feed"))
+	clock.SetTime(clock.Now().Add(15 * time.Second))
+	_, err := s.ReadWorkloads(t.Context())
+	if all, _ := s.Components(t.Context()); err != nil || len(all) != 3 {
+		t.Errorf("there are %d components (%v), want the new one, too", len(all), err)
 	}
 }

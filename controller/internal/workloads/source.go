@@ -17,6 +17,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/plugins"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/watch"
+	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
@@ -115,6 +116,33 @@ func (s *Source) ListPolicies(ctx context.Context) (*Policies, error) {
 		return nil, err
 	}
 	return s.policies(all, unreadable), nil
+}
+
+// GroupPolicies asks the API server for the policies of one group. It finds those of an earlier list, and one with the
+// name that self-scaling would give it. It returns nil if that list is outdated, and only a new one can tell.
+func (s *Source) GroupPolicies(ctx context.Context, earlier *Policies, group cluster.ServiceKey) *Policies {
+	var names []string
+	for _, p := range earlier.All {
+		if p.Namespace == group.Namespace && p.Spec.Service == group.Service {
+			names = append(names, p.Name)
+		}
+	}
+	listed := len(names) > 0
+	if !listed {
+		names = []string{cluster.PolicyName(group.Service) + s.Client.PolicySuffix}
+	}
+	var all []*v1alpha1.ScalingPolicy
+	for _, name := range names {
+		p, err := s.Quick.Policy(ctx, group.Namespace, name)
+		switch {
+		case !listed && schemas.CodeOf(err) == schemas.CodeNotFound:
+		case err != nil || p.Spec.Service != group.Service:
+			return nil
+		default:
+			all = append(all, p)
+		}
+	}
+	return s.policies(all, earlier.unreadable)
 }
 
 // Policies returns the cached policies, or else lists them.

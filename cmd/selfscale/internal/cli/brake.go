@@ -25,6 +25,9 @@ scale-down stabilization window in the autoscalers, whatever their mode is. It c
 setting of a ScalingPolicy, and usage is still measured. The pause survives restarts, and lasts
 until you run selfscale resume.
 
+The command waits, and says how many autoscalers were restored. It fails if some remain for 30
+seconds without progress, but the pause stays set.
+
 You can pause one service, which is a group of workloads with one ScalingPolicy, or the whole
 installation. --selector pauses every service in which a workload or its autoscaler has the
 labels, including the other workloads of that service.`,

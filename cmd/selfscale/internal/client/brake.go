@@ -1,11 +1,14 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/self-scaling/self-scaling/api/client"
+	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
@@ -28,34 +31,57 @@ func Pause(ctx context.Context, o cli.PauseOptions, c cli.Console) error {
 
 // pause pauses or resumes one service, or the installation.
 func pause(ctx context.Context, api *Connection, o cli.PauseOptions, c cli.Console) (err error) {
-	s, what := service{o.Namespace, o.Service}, "the installation"
-	if s.name != "" {
-		if s.namespace == "" {
-			if s, err = api.service(ctx, "", s.name); err != nil {
-				return api.notAService(ctx, o, err)
-			}
+	s := service{o.Namespace, o.Service}
+	if s.name != "" && s.namespace == "" {
+		if s, err = api.service(ctx, "", s.name); err != nil {
+			return api.notAService(ctx, o, err)
 		}
-		what = "service " + s.String()
 	}
+	var restoring *restoration
+	switch {
+	case o.Paused && s.name == "":
+		restoring = observeRestoration(ctx, api.Client)
+	case o.Paused:
+		restoring = observeRestoration(ctx, api.Client, s)
+	}
+	p, err := setPause(ctx, api, s, o, sentencesOnly(c, o.Output))
+	if err != nil {
+		return err
+	}
+	var result *restored
+	if restoring != nil {
+		result, err = restoring.wait(ctx)
+		result.write(sentencesOnly(c, o.Output).Out, c.Log)
+	}
+	_, failed := cli.WriteAnswer(c.Out, o.Output, struct {
+		*wire.Pause
+		*restored
+	}{p, result})
+	return cmp.Or(err, failed)
+}
+
+// setPause begins or ends a pause, and says so. It does not wait for its effect.
+func setPause(ctx context.Context, api *Connection, s service, o cli.PauseOptions, c cli.Console) (*wire.Pause, error) {
 	p, err := api.Pause(ctx, s.namespace, s.name, o.Paused)
 	if err != nil {
 		if status, failed := api.Status(ctx); failed == nil && status.Paused == nil {
-			return schemas.Errorf(schemas.CodeInvalidConfig, "this server has no pause, because it is an earlier release: use selfscale manage --mode Off")
+			return nil, schemas.Errorf(schemas.CodeInvalidConfig, "this server has no pause, because it is an earlier release: use selfscale manage --mode Off")
 		}
-		return api.notAService(ctx, o, err)
+		return nil, api.notAService(ctx, o, err)
 	}
-	if done, err := cli.WriteAnswer(c.Out, o.Output, p); done {
-		return err
+	what := "the installation"
+	if s.name != "" {
+		what = "service " + s.String()
 	}
 	state := "is resumed: workloads in mode Auto get floors again"
 	switch {
 	case o.Paused:
-		state = "is paused: the original autoscaler settings are being restored"
+		state = "is paused"
 	case p.Paused:
 		state = "stays paused, because the whole installation is paused: run selfscale resume --all"
 	}
 	_, err = fmt.Fprintln(c.Out, what, state)
-	return err
+	return p, err
 }
 
 // notAService returns the error of a pause. If the user has named a workload instead of a service, it says
@@ -97,9 +123,11 @@ func Release(ctx context.Context, o cli.ReleaseOptions, c cli.Console) error {
 		return err
 	}
 	client.Installation = o.Installation
-	borrowed, err := bind.ListBorrowed(ctx, client, o.Namespaces...)
-	if err != nil {
-		return err
+	// A namespace that may not be read fails the command, but only after the others are restored.
+	var unread *bind.UnreadError
+	borrowed, incomplete := bind.ListBorrowed(ctx, client, o.Namespaces...)
+	if incomplete != nil && !errors.As(incomplete, &unread) {
+		return incomplete
 	}
 	summary := fmt.Sprintf("autoscalers to restore: %d; nothing was changed", len(borrowed))
 	if !o.DryRun {
@@ -107,7 +135,9 @@ func Release(ctx context.Context, o cli.ReleaseOptions, c cli.Console) error {
 		if ctx.Err() != nil { // unlike other commands, this one has written something
 			err = schemas.Errorf(schemas.CodeUnavailable, "interrupted; run it again for the rest")
 		}
-		if err != nil {
+		if errors.As(err, &unread) {
+			incomplete = err
+		} else if err != nil {
 			return fmt.Errorf("%d of %d autoscalers were restored: %w", n, len(borrowed), err)
 		}
 		summary = fmt.Sprintf("autoscalers restored: %d", n)
@@ -118,11 +148,11 @@ func Release(ctx context.Context, o cli.ReleaseOptions, c cli.Console) error {
 		}
 	}
 	if done, err := cli.WriteAnswer(c.Out, o.Output, cli.List[bind.Borrowed]{Items: borrowed}); done {
-		return err
+		return cmp.Or(err, incomplete)
 	}
 	for _, b := range borrowed {
 		fmt.Fprintf(c.Out, "%s in %s: %s\n", b.Autoscaler, b.Namespace, strings.Join(b.Changes, ", "))
 	}
 	_, err = fmt.Fprintln(c.Out, summary)
-	return err
+	return cmp.Or(err, incomplete)
 }

@@ -1,12 +1,14 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 
+	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/self-scaling/self-scaling/api/client"
@@ -22,7 +24,7 @@ func (c *Connection) selected(ctx context.Context, namespace, text string) ([]wi
 	if err != nil {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "--selector: %w", err)
 	}
-	all, err := take(c.Components(ctx, client.Query{Namespace: namespace, Page: largestPage}), 0)
+	all, err := take(c.Components(ctx, client.Query{Namespace: namespace, Page: largestPage, Fresh: true}), 0)
 	if err != nil {
 		return nil, err
 	}
@@ -80,16 +82,25 @@ type change struct {
 	Error     string         `json:"error,omitempty"`
 }
 
+// sentencesOnly returns a console for sentences, which drops them if the output is JSON or YAML.
+func sentencesOnly(c cli.Console, form string) cli.Console {
+	if form == cli.JSONOutput || form == cli.YAMLOutput {
+		c.Out = io.Discard
+	}
+	return c
+}
+
+// changesPerSecond is just below what a server accepts from one caller.
+const changesPerSecond = 45
+
 // changeEach changes several services or components. One that fails stops no other.
 func changeEach(ctx context.Context, c cli.Console, form string, ids []wire.ComponentID, do func(wire.ComponentID, cli.Console) error) error {
-	each := c
-	if form == cli.JSONOutput || form == cli.YAMLOutput {
-		each.Out = io.Discard
-	}
+	each := sentencesOnly(c, form)
+	pace := rate.NewLimiter(changesPerSecond, changesPerSecond)
 	var changes cli.List[change]
 	var failures []error
 	for i, id := range ids {
-		if ctx.Err() != nil {
+		if pace.Wait(ctx) != nil {
 			return schemas.Errorf(schemas.CodeUnavailable, "interrupted after %d of %d changes; run the command again for the rest", i, len(ids))
 		}
 		done := change{Namespace: id.Namespace, Service: id.Service, Component: id.Component}
@@ -136,11 +147,23 @@ func pauseSelected(ctx context.Context, api *Connection, o cli.PauseOptions, c c
 	for i, id := range ids {
 		ids[i] = serviceID(id)
 	}
-	return changeEach(ctx, c, o.Output, distinct(ids), func(id wire.ComponentID, c cli.Console) error {
-		one := o
-		one.Namespace, one.Service = id.Namespace, id.Service
-		return pause(ctx, api, one, c)
-	})
+	ids = distinct(ids)
+	set := func(id wire.ComponentID, c cli.Console) error {
+		_, err := setPause(ctx, api, service{id.Namespace, id.Service}, o, c)
+		return err
+	}
+	if !o.Paused {
+		return changeEach(ctx, c, o.Output, ids, set)
+	}
+	services := make([]service, len(ids))
+	for i, id := range ids {
+		services[i] = service{id.Namespace, id.Service}
+	}
+	restoring := observeRestoration(ctx, api.Client, services...)
+	refused := changeEach(ctx, c, o.Output, ids, set)
+	result, err := restoring.wait(ctx)
+	result.write(sentencesOnly(c, o.Output).Out, c.Log)
+	return cmp.Or(refused, err)
 }
 
 // wouldChange is the output of --dry-run for one service or component.
