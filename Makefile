@@ -31,7 +31,7 @@ E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-nginx test-versity
+.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-nginx test-versity
 
 ##@ Everyday
 
@@ -142,6 +142,10 @@ test-pause: ## pause a thousand workloads on a real API server (at most 30 minut
 test-writes: ## write a thousand floors with a working and a silent webhook, and audit a read-only trial (about 3 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale ./cmd/inference
 	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'AThousandFloors|ReadOnlyTrial' . -args -selfscale '$(abspath bin/selfscale)'
+
+test-tenants: ## deploy a team's chart with Helm 4, delete a watched namespace, replace a stuck pod and change 1,000 policies, on a real API server (about 5 minutes)
+	$(GO) build -o bin/ ./cmd/selfscale
+	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'WaitsForUs|ADeletedNamespace|AWatchedNamespace|AnOldCRD|ManageBySelector|ACorrectedRelease' . -args -selfscale '$(abspath bin/selfscale)'
 
 test-standalone: ## measure standalone with WORKLOADS=1000 on kwok, and with a tenth of them (about 15 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale

@@ -6,7 +6,7 @@
 //
 // The tests start etcd, kube-apiserver and kube-controller-manager of the PATH on the loopback interface,
 // and use its kubectl, helm and helm4. To try another version of Kubernetes, put its programs first. Some
-// tests run only if they are asked for: those of make test-pause, test-writes and test-standalone, and
+// tests run only if they are asked for: those of make test-pause, test-writes, test-tenants and test-standalone, and
 //
 //	go test -tags gitops -run ArgoCD . -args -argocd PROGRAM -argocd-crds FOLDER
 //

@@ -65,20 +65,25 @@ func newFleet(t *testing.T, namespace string, size, days int) *fleet {
 		t.Skip("by hand, with -selfscale")
 	}
 	f := &fleet{namespace, size, t.TempDir()}
-	check(t, do("apiVersion: v1\nkind: Namespace\nmetadata: {name: "+namespace+"}", "kubectl", "apply", "--server-side", "--filename=-"))
-	errs := make([]error, size)
+	f.create(t)
+	env := jobs.Env{Store: artifact.New(must(filebucket.New(f.store)), artifact.Options{}), Log: slog.New(slog.DiscardHandler), Run: "seed", Now: time.Now()}
+	check(t, collector.New(f, collector.Options{Backfill: time.Duration(days) * 24 * time.Hour, ByDay: true})(t.Context(), env))
+	return f
+}
+
+// create applies the namespace and the objects of the workloads.
+func (f *fleet) create(t *testing.T) {
+	check(t, do("apiVersion: v1\nkind: Namespace\nmetadata: {name: "+f.namespace+"}", "kubectl", "apply", "--server-side", "--filename=-"))
+	errs := make([]error, f.size)
 	for resource, format := range fleetObjects {
-		objects := client.Dynamic.Resource(resource).Namespace(namespace)
-		workqueue.ParallelizeUntil(t.Context(), 8, size, func(i int) {
+		objects := client.Dynamic.Resource(resource).Namespace(f.namespace)
+		workqueue.ParallelizeUntil(t.Context(), 8, f.size, func(i int) {
 			var o unstructured.Unstructured
 			must(0, yaml.Unmarshal(fmt.Appendf(nil, format, fmt.Sprint("w", i), podsOfAWorkload), &o))
 			_, errs[i] = objects.Apply(t.Context(), o.GetName(), &o, metav1.ApplyOptions{FieldManager: "tool"})
 		})
 		check(t, errors.Join(errs...))
 	}
-	env := jobs.Env{Store: artifact.New(must(filebucket.New(f.store)), artifact.Options{}), Log: slog.New(slog.DiscardHandler), Run: "seed", Now: time.Now()}
-	check(t, collector.New(f, collector.Options{Backfill: time.Duration(days) * 24 * time.Hour, ByDay: true})(t.Context(), env))
-	return f
 }
 
 // cores is the usual usage of a workload. It always needs more pods than its own minimum.

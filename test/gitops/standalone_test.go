@@ -38,6 +38,11 @@ type standalone struct {
 
 func (f *fleet) serve(t *testing.T, values string) *standalone {
 	f.install(t, "mode=standalone,admissionPolicy.keepFloors=none,"+values, "standalone")
+	return f.start(t)
+}
+
+// start runs the program of the StatefulSet that is installed.
+func (f *fleet) start(t *testing.T) *standalone {
 	var args []string
 	given := must(run("", "kubectl", "get", "statefulset/self-scaling-standalone", "--namespace="+f.namespace, "--output=jsonpath={.spec.template.spec.containers[0].args}"))
 	check(t, json.Unmarshal([]byte(given), &args))
