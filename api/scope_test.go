@@ -65,6 +65,18 @@ type pausableServices struct{ *apitest.Services }
 func (pausableServices) Pause(context.Context, string, string, bool) error { return nil }
 func (pausableServices) AllPaused() bool                                   { return false }
 
+// Overrides has a floor for each component. The namespaces of other teams are also unread.
+func (s pausableServices) Overrides(ctx context.Context) (out wire.Overrides, err error) {
+	all, err := s.Components(ctx)
+	for _, c := range all {
+		out.Items = append(out.Items, wire.Override{Namespace: c.ID.Namespace, Service: c.ID.Service, Autoscaler: "HorizontalPodAutoscaler/" + c.ID.Component})
+		if c.ID.Namespace != "prod" {
+			out.Unread = append(out.Unread, c.ID.Namespace)
+		}
+	}
+	return out, err
+}
+
 type stoppedSimulation struct{}
 
 func (stoppedSimulation) Speed() float64   { return 0 }
@@ -127,6 +139,7 @@ func teamCalls() map[string]teamCall {
 		"DELETE /v1/pause":                       {call{method: "DELETE", path: "/v1/pause"}, 403},
 		"PUT /v1/pause/{namespace}/{service}":    {call{method: "PUT", path: "/v1/pause/prod/shop"}, 200},
 		"DELETE /v1/pause/{namespace}/{service}": {call{method: "DELETE", path: "/v1/pause/prod/shop"}, 200},
+		"GET /v1/overrides":                      {call{method: "GET", path: "/v1/overrides"}, 200},
 		"PATCH /v1/clock":                        {call{"PATCH", "/v1/clock", ofJSON, `{"speed":1}`}, 403},
 	}
 	for _, r := range guarded {

@@ -159,7 +159,7 @@
 {{- define "self-scaling.rules.manage" }}
 - apiGroups: [self-scaling.github.io]
   resources: [scalingpolicies]
-  verbs: [create, patch]
+  verbs: [get, create, patch]
 {{- end }}
 
 {{- define "self-scaling.rules.runEvents" }}

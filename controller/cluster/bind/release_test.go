@@ -1,11 +1,13 @@
 package bind_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
@@ -68,6 +70,27 @@ func TestAnHPAFromKEDAGetsItsValuesBack(t *testing.T) {
 					t.Errorf("afterwards all should be as before (-want +got):\n%s", diff)
 				}
 			})
+		}
+	}
+}
+
+func TestAReleaseGoesOnPastAForbiddenNamespaceAndNamesIt(t *testing.T) {
+	f := start(t, `apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: web, annotations: {self-scaling.github.io/floor: "6", self-scaling.github.io/user-min-replicas: "2"}}
+spec: {minReplicas: 6, maxReplicas: 8}`)
+	f.server.Fail = func(_, path string) *apierrors.StatusError {
+		if strings.Contains(path, "/namespaces/gone/") {
+			return apierrors.NewForbidden(cluster.HPAResource.GroupResource(), "", errors.New("no Role"))
+		}
+		return nil
+	}
+	for released, namespaces := range [][]string{{"gone"}, {"gone", "default"}} {
+		listed, _ := bind.ListUnrestored(t.Context(), f.client, namespaces...)
+		n, err := bind.ReleaseAll(t.Context(), f.client, namespaces...)
+		var unread *bind.UnreadError
+		if n != released || len(listed) != released || !errors.As(err, &unread) || strings.Join(unread.Namespaces, ",") != "gone" {
+			t.Errorf("in %v, %d of %d floors were released (%v), want %d, and an error that names gone", namespaces, n, len(listed), err, released)
 		}
 	}
 }
