@@ -10,8 +10,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: self-scaling
     app.kubernetes.io/part-of: self-scaling
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: self-scaling-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: self-scaling-0.4.0
     self-scaling.github.io/pipeline: full
   name: self-scaling-full
   namespace: scaling
@@ -55,8 +55,8 @@ spec:
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: self-scaling
       app.kubernetes.io/part-of: self-scaling
-      app.kubernetes.io/version: 0.3.0
-      helm.sh/chart: self-scaling-0.3.0
+      app.kubernetes.io/version: 0.4.0
+      helm.sh/chart: self-scaling-0.4.0
       self-scaling.github.io/pipeline: full
   podSpecPatch: '{"initContainers":[{"name":"init","securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}}}],"containers":[{"name":"wait","securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}}}]}'
   securityContext:
@@ -152,7 +152,7 @@ spec:
             optional: true
       - name: TRACEPARENT
         value: '{{workflow.parameters.traceparent}}'
-      image: ghcr.io/self-scaling/collector:0.3.0
+      image: ghcr.io/self-scaling/collector:0.4.0
       imagePullPolicy: IfNotPresent
       resources:
         limits:
@@ -230,7 +230,7 @@ spec:
             optional: true
       - name: TRACEPARENT
         value: '{{workflow.parameters.traceparent}}'
-      image: ghcr.io/self-scaling/dataset:0.3.0
+      image: ghcr.io/self-scaling/dataset:0.4.0
       imagePullPolicy: IfNotPresent
       resources:
         limits:
@@ -313,7 +313,7 @@ spec:
             optional: true
       - name: TRACEPARENT
         value: '{{workflow.parameters.traceparent}}'
-      image: ghcr.io/self-scaling/trainer:0.3.0
+      image: ghcr.io/self-scaling/trainer:0.4.0
       imagePullPolicy: IfNotPresent
       resources:
         limits:
@@ -393,7 +393,7 @@ spec:
             optional: true
       - name: TRACEPARENT
         value: '{{workflow.parameters.traceparent}}'
-      image: ghcr.io/self-scaling/trainer:0.3.0
+      image: ghcr.io/self-scaling/trainer:0.4.0
       imagePullPolicy: IfNotPresent
       resources:
         limits:
@@ -473,7 +473,7 @@ spec:
             optional: true
       - name: TRACEPARENT
         value: '{{workflow.parameters.traceparent}}'
-      image: ghcr.io/self-scaling/inference:0.3.0
+      image: ghcr.io/self-scaling/inference:0.4.0
       imagePullPolicy: IfNotPresent
       resources:
         limits:
@@ -524,8 +524,8 @@ spec:
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: self-scaling
       app.kubernetes.io/part-of: self-scaling
-      app.kubernetes.io/version: 0.3.0
-      helm.sh/chart: self-scaling-0.3.0
+      app.kubernetes.io/version: 0.4.0
+      helm.sh/chart: self-scaling-0.4.0
       self-scaling.github.io/pipeline: full
 ---
 apiVersion: argoproj.io/v1alpha1
@@ -540,8 +540,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: self-scaling
     app.kubernetes.io/part-of: self-scaling
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: self-scaling-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: self-scaling-0.4.0
     self-scaling.github.io/pipeline: train
   name: self-scaling-train
   namespace: scaling
@@ -560,8 +560,8 @@ spec:
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: self-scaling
       app.kubernetes.io/part-of: self-scaling
-      app.kubernetes.io/version: 0.3.0
-      helm.sh/chart: self-scaling-0.3.0
+      app.kubernetes.io/version: 0.4.0
+      helm.sh/chart: self-scaling-0.4.0
       self-scaling.github.io/pipeline: train
   workflowSpec:
     workflowTemplateRef:
