@@ -103,8 +103,11 @@ func (c *Connection) notAService(ctx context.Context, o cli.PauseOptions, err er
 
 // isPaused reports whether the workloads of a service are paused. It follows a change that has succeeded, so
 // a failure is no error.
-func (c *Connection) isPaused(ctx context.Context, namespace, service string) bool {
-	first, err := take(c.Components(ctx, client.Query{Namespace: namespace, Service: service, Page: 1}), 1)
+func (c *Connection) isPaused(ctx context.Context, namespace, name string) bool {
+	if known := c.listed[service{namespace, name}]; len(known) > 0 {
+		return known[0].Paused
+	}
+	first, err := take(c.Components(ctx, client.Query{Namespace: namespace, Service: name, Page: 1}), 1)
 	return err == nil && len(first.Items) > 0 && first.Items[0].Paused
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/self-scaling/self-scaling/api/client"
+	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/slim"
@@ -22,6 +23,8 @@ type Connection struct {
 	*client.Client
 	way  io.Closer // nil if there is nothing to close
 	home string    // the namespace of the kubeconfig's context, or ""
+	// listed are the components of each service at the time of a selection, which saves a request for each change.
+	listed map[service][]wire.Component
 }
 
 // Close ends the connection.
@@ -122,7 +125,7 @@ func (i *inCluster) connect(ctx context.Context) (*Connection, error) {
 		way.Close()
 		return nil, err
 	}
-	return &Connection{c, way, i.home}, nil
+	return &Connection{Client: c, way: way, home: i.home}, nil
 }
 
 // welcome returns an error with advice if the API needs a token and there is none.

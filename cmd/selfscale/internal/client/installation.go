@@ -217,7 +217,7 @@ func manageService(ctx context.Context, api *Connection, s service, o cli.Manage
 	if p.Settings.Mode != nil {
 		mode = *p.Settings.Mode
 	} else if !paused {
-		mode = inheritedMode(ctx, api, p)
+		mode = inheritedMode(ctx, api, p, patch)
 	}
 	if o.Settings.Mode != nil {
 		differ = differing(p, mode)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/labels"
@@ -30,8 +31,11 @@ func (c *Connection) selected(ctx context.Context, namespace, text string) ([]wi
 	}
 	var matches []wire.ComponentID
 	partly, labelled := map[wire.ComponentID]bool{}, false
+	c.listed = map[service][]wire.Component{}
 	for i := range all.Items {
 		x := &all.Items[i]
+		group := service{x.ID.Namespace, x.ID.Service}
+		c.listed[group] = append(c.listed[group], *x)
 		labelled = labelled || x.Labels != nil
 		if selector.Empty() || x.Labels != nil && selector.Matches(labels.Set(x.Labels)) { // unknown labels match nothing
 			matches = append(matches, x.ID)
@@ -90,24 +94,67 @@ func sentencesOnly(c cli.Console, form string) cli.Console {
 	return c
 }
 
-// changesPerSecond is just below what a server accepts from one caller.
-const changesPerSecond = 45
+const (
+	// changesPerSecond is just below what a server accepts from one caller.
+	changesPerSecond = 45
+	// changesAtOnce makes up for the time that each request travels.
+	changesAtOnce = 8
+)
 
-// changeEach changes several services or components. One that fails stops no other.
+// attempt is one change of many. Its other fields may be read when done is closed.
+type attempt struct {
+	done  chan struct{}
+	begun bool
+	said  strings.Builder
+	err   error
+}
+
+// attemptEach begins the changes in their order, several at a time. Those of one service follow each other, because
+// they share a policy. After ctx has ended, it begins no more.
+func attemptEach(ctx context.Context, c cli.Console, ids []wire.ComponentID, do func(wire.ComponentID, cli.Console) error) []attempt {
+	attempts := make([]attempt, len(ids))
+	for i := range attempts {
+		attempts[i].done = make(chan struct{})
+	}
+	pace, running := rate.NewLimiter(changesPerSecond, changesPerSecond), make(chan struct{}, changesAtOnce)
+	go func() {
+		for i, id := range ids {
+			if i > 0 && serviceID(ids[i-1]) == serviceID(id) {
+				<-attempts[i-1].done
+			}
+			running <- struct{}{}
+			go func(a *attempt, c cli.Console) {
+				defer func() { <-running }()
+				defer close(a.done)
+				a.begun = pace.Wait(ctx) == nil
+				if a.begun {
+					c.Out = &a.said
+					a.err = do(id, c)
+				}
+			}(&attempts[i], c)
+		}
+	}()
+	return attempts
+}
+
+// changeEach changes several services or components, which are sorted. One that fails stops no other.
 func changeEach(ctx context.Context, c cli.Console, form string, ids []wire.ComponentID, do func(wire.ComponentID, cli.Console) error) error {
-	each := sentencesOnly(c, form)
-	pace := rate.NewLimiter(changesPerSecond, changesPerSecond)
+	out := sentencesOnly(c, form).Out
 	var changes cli.List[change]
 	var failures []error
+	attempts := attemptEach(ctx, c, ids, do)
 	for i, id := range ids {
-		if pace.Wait(ctx) != nil {
+		a := &attempts[i]
+		<-a.done
+		if !a.begun {
 			return schemas.Errorf(schemas.CodeUnavailable, "interrupted after %d of %d changes; run the command again for the rest", i, len(ids))
 		}
+		fmt.Fprint(out, a.said.String())
 		done := change{Namespace: id.Namespace, Service: id.Service, Component: id.Component}
-		if err := do(id, each); err != nil {
-			done.Error = err.Error()
-			failures = append(failures, fmt.Errorf("%s: %w", subject(id), err))
-			fmt.Fprintf(each.Out, "%s is not changed: %s\n", subject(id), err)
+		if a.err != nil {
+			done.Error = a.err.Error()
+			failures = append(failures, fmt.Errorf("%s: %w", subject(id), a.err))
+			fmt.Fprintf(out, "%s is not changed: %s\n", subject(id), a.err)
 		}
 		changes.Items = append(changes.Items, done)
 	}

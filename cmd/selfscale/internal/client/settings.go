@@ -67,11 +67,16 @@ func settingValue(value any) string {
 }
 
 // inheritedMode returns the mode of a service whose policy names none: that of a component without a mode of its own.
-func inheritedMode(ctx context.Context, api *Connection, p *wire.ServicePolicy) schemas.Mode {
-	for x, err := range api.Components(ctx, client.Query{Namespace: p.Namespace, Service: p.Service}) {
+func inheritedMode(ctx context.Context, api *Connection, p *wire.ServicePolicy, patch map[string]any) schemas.Mode {
+	components := api.listed[service{p.Namespace, p.Service}]
+	if _, changed := patch["mode"]; changed || components == nil {
+		now, err := take(api.Components(ctx, client.Query{Namespace: p.Namespace, Service: p.Service}), 0)
 		if err != nil {
 			return "not known now"
 		}
+		components = now.Items
+	}
+	for _, x := range components {
 		if p.Components[x.ID.Component].Mode == nil && !x.Paused {
 			return x.Policy.Mode
 		}
