@@ -157,10 +157,10 @@ const (
 // lower number. If that of the newest choice does, too, spare changes the choice, and returns
 // the number. It otherwise returns 0.
 func spare(w *Workload, own *tuning.Review, from time.Time, price tuning.Price, days []walk, next *schemas.Choice) (int32, error) {
-	if next == nil || w.MemoryBlocks() || w.QueueTarget > 0 { // an empty queue keeps no other pods, should the floors end
+	if next == nil || w.pinned() || w.MemoryBlocks() || w.QueueTarget > 0 { // an empty queue keeps no other pods, should the floors end
 		return 0, nil
 	}
-	low := nightly(w, from)
+	low := max(nightly(w, from), w.FewestReplicas)
 	for _, least := range slices.Compact([]int32{low, (low + w.MinReplicas) / 2}) {
 		if least >= w.MinReplicas {
 			break

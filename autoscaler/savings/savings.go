@@ -43,12 +43,17 @@ type Workload struct {
 	Step time.Duration
 	// Budget is that of its policy: see [schemas.Policy].
 	Budget float64
+	// FewestReplicas is the lowest minReplicas that may be advised, such as for a PodDisruptionBudget.
+	FewestReplicas int32
 	// Calendar has the time zone and the events that forecasts take into account.
 	Calendar calendar.Calendar
 }
 
 // Borrows reports whether self-scaling can set the target and the window, and give them back.
 func (w *Workload) Borrows() bool { return w.Live && !w.KeepsTarget && w.Load() == schemas.CPU }
+
+// pinned reports whether the autoscaler keeps one number of pods. That is somebody's choice, which no advice changes.
+func (w *Workload) pinned() bool { return w.MinReplicas == w.MaxReplicas }
 
 // Saving is what some days of a workload come to.
 type Saving struct {

@@ -24,6 +24,8 @@ type Pod struct {
 	NeverKilled, Killed bool
 	// KeepsCPU says that the CPU request must stay.
 	KeepsCPU bool
+	// Least and Most limit the requests that the container may be given. They may lack a resource.
+	Least, Most schemas.Requests
 	// Rest is the price of all that a pod requests besides CPU, in cores.
 	Rest float64
 }
@@ -89,10 +91,14 @@ func SizeOf(w *Workload, p *Pod, from, to time.Time) (*Size, error) {
 // what a safety rule costs, and is no advice.
 func Unproven(w *Workload, p Pod, r schemas.Resource, from, to time.Time) (*Size, error) {
 	assumed := *w
+	p.Least = nil
 	if r == schemas.CPU {
 		p.MemoryPeak, p.StartCPU = 0, max(p.StartCPU, math.SmallestNonzeroFloat64)
 	} else {
 		p.KeepsCPU, p.NeverKilled, p.Killed = true, true, false
+		if p.Guaranteed() {
+			p.Limits = nil
+		}
 		if len(w.Utilization) > 1 {
 			assumed.Utilization = maps.Clone(w.Utilization)
 			delete(assumed.Utilization, schemas.Memory)
@@ -139,11 +145,14 @@ func (p *Pod) smaller(w *Workload, before time.Time) (out []*Workload) {
 	for _, share := range []float64{.75, .5} {
 		request := math.Ceil(200*own*share) / 200 // in steps of 5m
 		x, pod := *w, whole-own+request
-		if request >= own || request < p.StartCPU {
+		if request >= own || request < max(p.StartCPU, p.Least[schemas.CPU]) {
 			continue
 		}
 		x.Requests = maps.Clone(w.Requests)
-		x.Requests[schemas.CPU], x.MaxReplicas = pod, replicas.Ceil(float64(w.MaxReplicas)*own, request)
+		x.Requests[schemas.CPU] = pod
+		if !w.pinned() {
+			x.MaxReplicas = replicas.Ceil(float64(w.MaxReplicas)*own, request)
+		}
 		capacity := w.Capacity[schemas.CPU]
 		if capacity.Share = cmp.Or(capacity.Share, 1); p.Guaranteed() { // it cannot use what its sidecars leave
 			x.CPULimit, capacity.Share = request, min(capacity.Share, schemas.AtLimit*request/pod)
@@ -184,19 +193,23 @@ func quietest(w *Workload, before time.Time) float64 {
 }
 
 // memory returns another memory request in whole MiB, or 0. It is a quarter above the peak, or half
-// where it is the limit, too.
+// where it is the limit, too. A limit never falls, because that could kill a pod.
 func (p *Pod) memory(w *Workload) float64 {
 	const mib = 1 << 20
 	own, wanted := p.Requests[schemas.Memory], 1.25*p.MemoryPeak
 	if limit := p.Limits[schemas.Memory]; p.Guaranteed() {
-		wanted = 1.5 * p.MemoryPeak
+		wanted = max(own, 1.5*p.MemoryPeak)
 	} else if limit > 0 {
 		wanted = min(wanted, limit-2*mib) // at the limit, the QoS class might change
 	}
-	switch wanted = mib * math.Ceil(max(wanted, own/2)/mib); {
+	wanted = mib * math.Ceil(max(wanted, own/2, p.Least[schemas.Memory])/mib)
+	if most, limited := p.Most[schemas.Memory]; limited {
+		wanted = min(wanted, mib*math.Floor(most/mib))
+	}
+	switch {
 	case wanted <= p.MemoryPeak: // the limit leaves no room
 	case own == 0 || p.MemoryPeak == 0 || w.Utilization[schemas.Memory] > 0: // the request would move that target
-	case wanted > own && (p.Killed || p.MemoryPeak > own), wanted < (1-resizing)*own && p.NeverKilled:
+	case wanted >= own+mib && (p.Killed || p.MemoryPeak > own), wanted < (1-resizing)*own && p.NeverKilled:
 		return wanted
 	}
 	return 0

@@ -538,7 +538,9 @@ func (s *Autoscalers) vertical(target Ref, user *Autoscaler, requests schemas.Re
 			by[r] = true
 		}
 	}
-	for _, v := range s.vpas[target.key()] {
+	anywhere := target
+	anywhere.Namespace = "" // as in a manifest without one
+	for _, v := range slices.Concat(s.vpas[target.key()], s.vpas[anywhere.key()]) {
 		mode, _, _ := unstructured.NestedString(v.Object, "spec", "updatePolicy", "updateMode")
 		if mode == "Off" {
 			continue

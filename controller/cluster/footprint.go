@@ -78,6 +78,12 @@ func templateFootprint(template *corev1.PodSpec) *footprint {
 	return out
 }
 
+// Reserved returns the CPU and memory that the scheduler and a ResourceQuota count for a pod of a template.
+func Reserved(template *corev1.PodSpec) schemas.Requests {
+	counted := templateFootprint(template).requests
+	return schemas.Requests{schemas.CPU: counted[corev1.ResourceCPU], schemas.Memory: counted[corev1.ResourceMemory]}
+}
+
 func withRequests(containers []corev1.Container) []corev1.Container {
 	out := slices.Clone(containers)
 	for i := range out {

@@ -64,10 +64,11 @@ type component struct {
 
 	load, backlog        usage
 	loadTarget           levels
-	memoryPeak, oomKills float64 // the highest ones
-	memoryEach           float64 // the highest mean of the pods
-	watched              int64   // the newest time with a peak and a number of kills
-	loaded               bool    // a row has a load
+	memoryPeak, oomKills float64           // the highest ones
+	dailyPeaks           map[int64]float64 // of memory, by the days since 1970
+	memoryEach           float64           // the highest mean of the pods
+	watched              int64             // the newest time with a peak and a number of kills
+	loaded               bool              // a row has a load
 	// container is the one that all rows name, or several.
 	container string
 }
@@ -173,6 +174,12 @@ func (c *component) keep(length int64) {
 	c.addUp()
 	now := &c.now
 	c.memoryPeak, c.oomKills = higher(c.memoryPeak, now.memoryPeak), higher(c.oomKills, now.oomKills)
+	if now.memoryPeak > 0 {
+		if c.dailyPeaks == nil {
+			c.dailyPeaks = map[int64]float64{}
+		}
+		c.dailyPeaks[now.second/secondsADay] = max(c.dailyPeaks[now.second/secondsADay], now.memoryPeak)
+	}
 	if !math.IsNaN(now.memoryPeak + now.oomKills) {
 		c.watched = now.second
 	}
@@ -271,6 +278,21 @@ func (l levels) changed() int64 {
 		}
 	}
 	return 0
+}
+
+const secondsADay = 24 * 60 * 60
+
+// peakBefore is [component.peak] for the days before that of an instant.
+func (c *component) peakBefore(end time.Time) (peak float64) {
+	for day, v := range c.dailyPeaks {
+		if day < end.Unix()/secondsADay {
+			peak = max(peak, v)
+		}
+	}
+	if peak == 0 {
+		return 0
+	}
+	return min(c.peak(), peak*c.peak()/c.memoryPeak) // the mean of the pods may have raised the peak
 }
 
 // peak returns the highest memory of a single pod, or 0 if it is unknown or has a wrong unit.

@@ -113,8 +113,9 @@ type Summary struct {
 	Known time.Duration
 	// CPU says that a row has its CPU, and Load that samples have another load.
 	CPU, Load bool
-	// MemoryPeak is the highest memory of a single pod, 0 if it is unknown.
-	MemoryPeak float64
+	// MemoryPeak is the highest memory of a single pod, 0 if it is unknown. EarlierPeak is the same without the
+	// last three days of the file.
+	MemoryPeak, EarlierPeak float64
 	// Watched says that the file has peaks and counts OOM kills up to its end, and Killed that there was one.
 	Watched, Killed bool
 	// Container is the only one that the rows name, or "".
@@ -131,7 +132,7 @@ func (f *File) Summaries() []Summary {
 		out[i] = Summary{
 			Component: c.id, Requests: c.requests(f.requests), CPULimit: orZero(c.cpuLimit.newest()), Known: time.Duration(last.at+last.end-last.first) * f.Step,
 			CPU: c.cpu.count != nil, Load: f.carries(c), Container: strings.TrimPrefix(c.container, several),
-			MemoryPeak: c.peak(), Watched: f.To.Sub(time.Unix(c.watched, 0)) <= f.Step+time.Hour, Killed: c.oomKills > 0,
+			MemoryPeak: c.peak(), EarlierPeak: c.peakBefore(f.To.Add(-72 * time.Hour)), Watched: f.To.Sub(time.Unix(c.watched, 0)) <= f.Step+time.Hour, Killed: c.oomKills > 0,
 		}
 		if bucket := max(c.cpuRequest.changed(), c.memoryRequest.changed()); bucket > 0 {
 			out[i].Resized = minuteTime(bucket * int64(f.Step/time.Minute))

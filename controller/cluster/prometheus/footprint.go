@@ -21,8 +21,8 @@ type Container struct {
 	// Resized is a time by which the last pod with other requests had gone, to a day. It is zero if
 	// there was none.
 	Resized time.Time
-	// MemoryPeak is in bytes, 0 if it is unknown.
-	MemoryPeak float64
+	// MemoryPeak is in bytes, 0 if it is unknown. EarlierPeak is the same without the last three days.
+	MemoryPeak, EarlierPeak float64
 	// Watched says that memory and restarts are known up to the end, and the cause of each restart.
 	// Killed says that one was for lack of memory, and Restarted that one has no known cause.
 	Watched, Killed, Restarted bool
@@ -62,7 +62,7 @@ func (s *Source) Containers(ctx context.Context, from, to time.Time) (map[schema
 		if err != nil {
 			return nil, err
 		}
-		r.addContainers(out, answers, at, window < day)
+		r.addContainers(out, answers, at, window < day, to.Sub(at) >= 3*day)
 		if window == day {
 			at = at.Add(-day)
 		}
@@ -71,8 +71,8 @@ func (s *Source) Containers(ctx context.Context, from, to time.Time) (map[schema
 }
 
 // addContainers adds the answers about a period that ends at a time. Later periods have been added.
-// Latest says that there is none.
-func (r *reader) addContainers(all map[schemas.ComponentID]map[string]*Container, answers []model.Matrix, end time.Time, latest bool) {
+// Latest says that there is none, and early that they cover three days.
+func (r *reader) addContainers(all map[schemas.ComponentID]map[string]*Container, answers []model.Matrix, end time.Time, latest, early bool) {
 	known := maps.Clone(all) // the components whose containers and requests a later period has
 	explained := map[[3]model.LabelValue]bool{}
 	for answer, series := range answers {
@@ -107,6 +107,9 @@ func (r *reader) addContainers(all map[schemas.ComponentID]map[string]*Container
 				}
 			case ofPeaks:
 				c.MemoryPeak = max(c.MemoryPeak, v)
+				if early {
+					c.EarlierPeak = max(c.EarlierPeak, v)
+				}
 			case ofReasons:
 				c.Killed = c.Killed || v > 0 && reason == "OOMKilled"
 				explained[instance] = explained[instance] || v > 0 && reason != "" && !strings.HasSuffix(reason, "Unknown")

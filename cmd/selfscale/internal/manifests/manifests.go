@@ -20,18 +20,20 @@ import (
 )
 
 // Export is the command that writes a file with all that a report needs.
-const Export = "kubectl get hpa,deployments,statefulsets -A -o yaml"
+const Export = "kubectl get hpa,deployments,statefulsets,pdb,limitranges -A -o yaml"
 
 // File is a file with autoscalers. Nil has none.
 type File struct {
 	All     *cluster.Autoscalers
 	Skipped []error
+	Rules   Rules
 
 	// metricKind is that of a policy. loadTarget says which of several metrics the column load is, unless
 	// the usage says so.
 	metricKind string
 	loadTarget float64
-	workloads  map[cluster.Ref]*Object // without their API version
+	workloads  map[cluster.Ref]*Object     // without their API version
+	templates  map[cluster.Ref]cluster.Ref // see [TemplateOwner]
 	written    map[*unstructured.Unstructured]map[string]any
 }
 
@@ -45,7 +47,7 @@ func Read(name, namespace string) (*File, error) {
 		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "--hpa: %w", err)
 	}
 	defer in.Close()
-	f := &File{All: cluster.NewAutoscalers(), workloads: map[cluster.Ref]*Object{}, written: map[*unstructured.Unstructured]map[string]any{}}
+	f := &File{All: cluster.NewAutoscalers(), workloads: map[cluster.Ref]*Object{}, templates: map[cluster.Ref]cluster.Ref{}, written: map[*unstructured.Unstructured]map[string]any{}}
 	f.Skipped, err = cluster.ReadObjects(in, func(o *unstructured.Unstructured) error {
 		if o.Object != nil && o.GetNamespace() == "" {
 			o.SetNamespace(namespace)
@@ -53,11 +55,14 @@ func Read(name, namespace string) (*File, error) {
 		if _, scales := at(o.Object, "/spec/scaleTargetRef"); scales {
 			f.written[o] = o.DeepCopy().Object
 		}
+		ref := cluster.Ref{Namespace: o.GetNamespace(), Kind: o.GetKind(), Name: o.GetName()}
 		workload, err := NewWorkload(o)
 		if workload != nil {
-			f.workloads[cluster.Ref{Namespace: o.GetNamespace(), Kind: o.GetKind(), Name: o.GetName()}] = workload
+			f.workloads[ref] = workload
+		} else if owner, ok := TemplateOwner(o); ok {
+			f.templates[ref] = owner
 		}
-		return cmp.Or(err, f.All.Admit(o))
+		return cmp.Or(err, f.Rules.Add(o), f.All.Admit(o))
 	})
 	switch {
 	case err != nil:
@@ -83,12 +88,19 @@ func (f *File) ReadUsage(ctx context.Context, name string, options history.Optio
 	return file, err
 }
 
-// Workload returns the manifest of a workload, or nil.
+// Workload returns the manifest that has the pod template of a workload, or nil.
 func (f *File) Workload(ref cluster.Ref) *Object {
 	if f == nil {
 		return nil
 	}
-	return cmp.Or(f.workloads[cluster.Ref{Namespace: ref.Namespace, Kind: ref.Kind, Name: ref.Name}], f.workloads[cluster.Ref{Kind: ref.Kind, Name: ref.Name}])
+	owner := cmp.Or(lookUp(f.templates, ref), ref)
+	owner.Namespace = ref.Namespace
+	return lookUp(f.workloads, owner)
+}
+
+// lookUp returns the entry of a workload in any API version, in its namespace or without one.
+func lookUp[T comparable](all map[cluster.Ref]T, ref cluster.Ref) T {
+	return cmp.Or(all[cluster.Ref{Namespace: ref.Namespace, Kind: ref.Kind, Name: ref.Name}], all[cluster.Ref{Kind: ref.Kind, Name: ref.Name}])
 }
 
 // Autoscaler returns the object of an autoscaler, which need not be from the file, or nil if there is none.

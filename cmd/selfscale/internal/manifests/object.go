@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -53,6 +54,22 @@ func NewWorkload(o *unstructured.Unstructured) (*Object, error) {
 		}
 	}
 	return out, nil
+}
+
+// TemplateOwner returns the workload whose pod template another one uses, as a Rollout does with workloadRef.
+func TemplateOwner(o *unstructured.Unstructured) (cluster.Ref, bool) {
+	ref, _, _ := unstructured.NestedStringMap(o.Object, "spec", "workloadRef") // it also has scaleDown, a string
+	return cluster.Ref{Namespace: o.GetNamespace(), APIVersion: ref["apiVersion"], Kind: ref["kind"], Name: ref["name"]}, ref["name"] != ""
+}
+
+// KubectlKind returns the name of its kind for kubectl. That has the API group, unless the kind is a usual one,
+// because a custom kind may be called like one of Kubernetes.
+func (o *Object) KubectlKind() string {
+	kind, group := strings.ToLower(o.GetKind()), o.GroupVersionKind().Group
+	if slices.Contains([]string{"", "apps", "autoscaling", "keda.sh"}, group) {
+		return kind
+	}
+	return kind + "." + group
 }
 
 // live reports whether the object was read from an API server, also through a file.

@@ -25,6 +25,8 @@ type Patch struct {
 	Ops, Undo []Op
 	// ForManifest is the same patch for the manifest, if that spells something in another way.
 	ForManifest []Op
+	// OldVersion is the API version of the manifest if that has no fields for the patch, and otherwise "".
+	OldVersion string
 }
 
 // PatchContainer returns the patch that sets fields of a container, by their paths below its resources.
@@ -44,7 +46,11 @@ func (o *Object) PatchContainer(container int, values map[string]any) *Patch {
 func (o *Object) PatchAutoscaler(values map[string]any) *Patch {
 	if o.GetKind() != "ScaledObject" {
 		_, defaulted := at(o.Object, "/spec/behavior") // an API server completes it
-		return o.patch([]string{"/spec"}, values, !o.Partial && (o.live() || !defaulted))
+		p := o.patch([]string{"/spec"}, values, !o.Partial && (o.live() || !defaulted))
+		if version, _ := o.written["apiVersion"].(string); version != "" && version != o.GetAPIVersion() && !o.live() {
+			p.forOldManifest(version, values)
+		}
+		return p
 	}
 	// The metadata of a trigger may have a password, which must not get into a patch.
 	tested := []string{"/spec/scaleTargetRef/name", "/spec/minReplicaCount", "/spec/maxReplicaCount", "/spec/advanced", "/metadata/generation"}
@@ -60,6 +66,25 @@ func (o *Object) PatchAutoscaler(values map[string]any) *Patch {
 	p.Ops = testAbsent(o.Object, p.Ops)
 	p.ForManifest = testAbsent(o.written, p.ForManifest)
 	return p
+}
+
+// forOldManifest spells the patch of an HPA for a manifest of an earlier API version.
+func (p *Patch) forOldManifest(version string, values map[string]any) {
+	old := map[string]any{}
+	for field, v := range values {
+		switch {
+		case field == "/spec/minReplicas", field == "/spec/maxReplicas", version == "autoscaling/v2beta2":
+			old[field] = v
+		case version == "autoscaling/v1" && strings.HasSuffix(field, "/averageUtilization"):
+			old["/spec/targetCPUUtilizationPercentage"] = v
+		default:
+			p.OldVersion = version
+			return
+		}
+	}
+	if p.ForManifest, _ = operations(p.Of.written, []string{"/spec"}, old, false); p.ForManifest == nil {
+		p.OldVersion = version
+	}
 }
 
 // testAbsent puts a test before each operation that adds a field which the object lacks. Otherwise that

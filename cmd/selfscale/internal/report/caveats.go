@@ -68,24 +68,32 @@ func (r *Report) withheld() (notes []string) {
 	return notes
 }
 
-// unpatched returns a note on the recommendations that can have no patch, if there are any.
-func (r *Report) unpatched() []string {
-	var names []string
+// unpatched returns the notes on the recommendations that can have no patch.
+func (r *Report) unpatched() (notes []string) {
+	var names, old []string
 	for i := range r.Workloads {
-		if _, whole := r.Workloads[i].patches(); !whole {
-			names = append(names, r.Workloads[i].of.label())
+		w := &r.Workloads[i]
+		patches, whole := w.patches()
+		if !whole {
+			names = append(names, w.of.label())
+		}
+		if version := oldVersion(patches); version != "" {
+			old = append(old, w.of.label()+" ("+version+")")
 		}
 	}
-	if names == nil {
-		return nil
+	if old != nil {
+		notes = append(notes, "--write has no patch for the manifests of "+someOf(old)+", because that API version lacks a field. Convert the HPA to autoscaling/v2, and run the report again.")
 	}
-	return []string{fmt.Sprintf("--write has no patch for a change to %s. A patch needs the object that it changes, and that object must not be managed by a Kubernetes operator. "+
-		"Pass the autoscaler and its workload with --hpa, such as the output of %q.", someOf(names), manifests.Export)}
+	if names == nil {
+		return notes
+	}
+	return append(notes, fmt.Sprintf("--write has no patch for a change to %s. A patch needs the object that it changes, and that object must not be managed by a Kubernetes operator. "+
+		"Pass the autoscaler and its workload with --hpa, such as the output of %q.", someOf(names), manifests.Export))
 }
 
 // caveats returns the notes on the capacities that were taken, and on replays that miss.
 func (r *Report) caveats() []string {
-	var notes, missed, limited, coarse, overBudget []string
+	var notes, missed, limited, coarse, overBudget, lowered []string
 	var enough float64 // the budget for all of them
 	taken := map[string][]string{}
 	for i := range r.Workloads {
@@ -105,6 +113,9 @@ func (r *Report) caveats() []string {
 		}
 		if w.saving != nil && w.saving.LargerBudget != nil {
 			overBudget, enough = append(overBudget, w.of.label()), max(enough, w.saving.LargerBudget.To)
+		}
+		if w.Advice.MinReplicas > 0 && w.of.rules == nil {
+			lowered = append(lowered, w.of.label())
 		}
 		if w.misses() {
 			missed = append(missed, w.of.label())
@@ -128,6 +139,9 @@ func (r *Report) caveats() []string {
 	}
 	if len(coarse) > 0 {
 		notes = append(notes, fmt.Sprintf("The usage of %s is not measured every minute, so the simulation has no real-time floors.", someOf(coarse)))
+	}
+	if len(lowered) > 0 {
+		notes = append(notes, fmt.Sprintf("The PodDisruptionBudgets of %s are not known. Keep minReplicas above their minAvailable, or no node can be drained at night.", someOf(lowered)))
 	}
 	if len(missed) > 0 {
 		notes = append(notes, fmt.Sprintf("Warning: the simulated number of pods differs from the real one for %s. The requests or the autoscaler may have changed, or something else sets the replicas.", someOf(missed)))

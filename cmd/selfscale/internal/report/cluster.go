@@ -113,6 +113,9 @@ type scaled struct {
 // scaledBy gives a workload its autoscaler, and its manifest if the file, which may be nil, has it.
 func (w *workload) scaledBy(d *cluster.Description, hpas *manifests.File) {
 	w.autoscaler, w.object = hpas.Autoscaler(d), cmp.Or(w.object, hpas.Workload(w.ref))
+	if hpas != nil {
+		w.rules = cmp.Or(w.rules, &hpas.Rules)
+	}
 	w.triggered(&d.Setup)
 	w.scaler, w.Autoscaler, w.MaxReplicas = d, d.Kind+"/"+d.Name, d.MaxReplicas
 	w.Targets, w.Container, w.Left = d.Utilization, d.Container, cmp.Or(w.Left, d.Conflict, withFlags.Replace(d.Left))
@@ -269,6 +272,9 @@ func (in *input) workloadsOf(ctx context.Context, o *cli.UsageOptions, scope *cl
 		in.Workloads, out.workloads[x.Ref()] = append(in.Workloads, w), w
 	}
 	out.readObjects(ctx, client, scope.Namespaces)
+	if err := out.readRules(ctx, client, scope.Namespaces); err != nil {
+		in.Notes = append(in.Notes, fmt.Sprintf("LimitRanges and PodDisruptionBudgets cannot be read, so check the recommendations against yours: %v.", err))
+	}
 	if without != nil {
 		in.Notes = append(in.Notes, "These workloads have no HPA, so they are not simulated: "+strings.Join(without, ", ")+".")
 	}
@@ -338,10 +344,35 @@ func (s *scaled) readObjects(ctx context.Context, client *cluster.Client, namesp
 		_ = each(ctx, client, resource, namespaces, "", func(o *unstructured.Unstructured) {
 			if w := s.workloads[cluster.Ref{Namespace: o.GetNamespace(), APIVersion: kind.GroupVersion().String(), Kind: kind.Kind, Name: o.GetName()}]; w != nil {
 				o.SetManagedFields(nil)
-				w.object, _ = manifests.NewWorkload(o.DeepCopy()) // a copy, so that the page can be freed
+				w.object, _ = manifests.NewWorkload(templateOwner(ctx, client, o))
 			}
 		})
 	}
+}
+
+// templateOwner returns a copy of the object that has the pod template of a workload, so that its page can be freed.
+func templateOwner(ctx context.Context, client *cluster.Client, o *unstructured.Unstructured) *unstructured.Unstructured {
+	if ref, ok := manifests.TemplateOwner(o); ok && ref.Kind == "Deployment" {
+		if owner, err := client.Dynamic.Resource(cluster.Deployments).Namespace(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{}); err == nil {
+			o = owner
+		}
+	}
+	return o.DeepCopy()
+}
+
+// readRules gives the workloads the LimitRanges and PodDisruptionBudgets of the cluster.
+func (s *scaled) readRules(ctx context.Context, client *cluster.Client, namespaces []string) (err error) {
+	rules := &manifests.Rules{}
+	for _, resource := range []schema.GroupVersionResource{{Version: "v1", Resource: "limitranges"}, {Group: "policy", Version: "v1", Resource: "poddisruptionbudgets"}} {
+		listed := each(ctx, client, resource, namespaces, "", func(o *unstructured.Unstructured) { err = cmp.Or(err, rules.Add(o)) })
+		if !apierrors.IsNotFound(listed) {
+			err = cmp.Or(err, listed)
+		}
+	}
+	for _, w := range s.workloads {
+		w.rules = rules
+	}
+	return err
 }
 
 // described adds the workloads of autoscalers that no API server has told, of some namespaces or of all.

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/savings"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -28,8 +30,10 @@ func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 	if w.Capped {
 		uncap(described.Demand[schemas.CPU].Values, usage.Pods, w.CPULimit, described.StartUp)
 	}
+	fewest, _ := cmp.Or(w.rules, &manifests.Rules{}).FewestPods(w.Namespace, w.object)
 	return &savings.Workload{
-		Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Step: w.step, Calendar: w.calendar,
+		FewestReplicas: fewest,
+		Workload:       *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Step: w.step, Calendar: w.calendar,
 		KeepsTarget: w.Container != "" || w.scaler != nil && w.scaler.Absolute,
 		Live:        described.Load() != schemas.CPU || !strings.HasPrefix(w.Autoscaler, "ScaledObject/"),
 	}, nil

@@ -109,7 +109,7 @@ func (in *input) match(hpas *manifests.File, summaries []history.Summary, end ti
 			w.scaledBy(a.Description, hpas)
 		}
 		w.fit(containers{x.Container: {
-			Requests: x.Requests, Limits: schemas.Requests{schemas.CPU: x.CPULimit}, Resized: x.Resized, MemoryPeak: x.MemoryPeak, Watched: x.Watched, Killed: x.Killed,
+			Requests: x.Requests, Limits: schemas.Requests{schemas.CPU: x.CPULimit}, Resized: x.Resized, MemoryPeak: x.MemoryPeak, EarlierPeak: x.EarlierPeak, Watched: x.Watched, Killed: x.Killed,
 		}}, end)
 	}
 }

@@ -28,6 +28,10 @@ type footprint struct {
 	sharesGPU bool
 	// doubt says why no request may change, and settling why none may fall yet. Both say what would help.
 	doubt, settling string
+	// bounded says for each resource why its request may not fall below the least one of the pod.
+	bounded map[schemas.Resource]string
+	// beside is what the scheduler reserves for a pod beyond the requests of the workload, as for an init container.
+	beside schemas.Requests
 }
 
 // containers has what was measured of those of a pod, by their names. The name "" stands for the whole pod.
@@ -115,7 +119,39 @@ func (w *workload) fit(measured containers, now time.Time) {
 	case cpu > 0 && c.Limits[schemas.CPU] == cpu && c.Limits[schemas.Memory] == 0:
 		w.doubt = "its pods may be of the QoS class Guaranteed. Pass its manifest with --hpa"
 	}
+	w.bound(c.EarlierPeak > 0 && c.MemoryPeak > growth*c.EarlierPeak)
 }
+
+// growth is the factor by which the memory peak of the last days must exceed the earlier ones to count as growing.
+const growth = 1.1
+
+// bound sets the requests that the manifests allow, and what a pod reserves besides them.
+func (w *workload) bound(growing bool) {
+	p := &w.pod
+	p.Least, p.Most, w.bounded = schemas.Requests{}, schemas.Requests{}, map[schemas.Resource]string{}
+	if w.object != nil && w.object.Container(w.main) >= 0 {
+		w.beside = cluster.Reserved(&w.object.Template.Spec)
+		for _, r := range schemas.PodResources() {
+			w.beside[r] = max(0, w.beside[r]-w.Requests[r])
+			limit := p.Limits[r]
+			if p.Guaranteed() {
+				limit = math.SmallestNonzeroFloat64 // it has one, which follows the request
+			}
+			least, most := cmp.Or(w.rules, &manifests.Rules{}).Bounds(w.object, w.object.Container(w.main), r, limit)
+			p.Least[r], p.Most[r], w.bounded[r] = least.Value, most.Value, least.Why
+		}
+	}
+	switch own := p.Requests[schemas.Memory]; {
+	case growing:
+		p.Least[schemas.Memory] = max(own, p.Least[schemas.Memory])
+		w.bounded[schemas.Memory] = "its memory peak has grown by over a tenth in the last three days. Run the report again when it has settled"
+	case p.Guaranteed():
+		w.bounded[schemas.Memory] = "its pods are Guaranteed, and a lower memory limit could kill them. Change request and limit by hand"
+	}
+}
+
+// reserves returns what the scheduler reserves of a resource for a pod.
+func (w *workload) reserves(r schemas.Resource) float64 { return w.Requests[r] + w.beside[r] }
 
 // compare completes the pod from the template. It returns a doubt if the two are not the same.
 func (w *workload) compare() (doubt string) {
@@ -166,7 +202,7 @@ func (w *workload) rule(r schemas.Resource) string {
 	case r == schemas.CPU && p.Guaranteed() && p.StartCPU == 0:
 		return "the lower CPU limit of these Guaranteed pods might slow their start. Report from Prometheus on days on which a pod has started"
 	case r == schemas.CPU:
-		return ""
+		return w.bounded[r]
 	case w.wantsMemory():
 		return "another request would move the memory target of its autoscaler. Change both by hand"
 	case p.Killed:
@@ -174,5 +210,5 @@ func (w *workload) rule(r schemas.Resource) string {
 	case !p.NeverKilled:
 		return "OOM kills cannot be ruled out up to now. That needs the restarts of containers with their reasons in Prometheus, or the column oom_kills in a file"
 	}
-	return ""
+	return w.bounded[r]
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"path"
@@ -100,7 +101,8 @@ func (w *Workload) settings() map[string]any {
 	return out
 }
 
-// requestsPatch returns the patch of the pod template. Limits change only to keep the QoS class Guaranteed.
+// requestsPatch returns the patch of the pod template. Limits change only to keep the QoS class Guaranteed,
+// and that of memory only rises.
 func (w *Workload) requestsPatch() *manifests.Patch {
 	values := map[string]any{}
 	for r, v := range w.Size.Requests {
@@ -112,6 +114,14 @@ func (w *Workload) requestsPatch() *manifests.Patch {
 	return w.of.object.PatchContainer(w.of.object.Container(w.of.main), values)
 }
 
+// oldVersion returns the API version of a manifest that has no fields for one of some patches, or "".
+func oldVersion(patches []patchFile) (version string) {
+	for _, p := range patches {
+		version = cmp.Or(version, p.OldVersion)
+	}
+	return version
+}
+
 // patchFiles returns the files for some patches of the workload by their names: the patches, and a script
 // that applies all of them or none. Folder is where the files will be.
 func (w *Workload) patchFiles(patches []patchFile, folder string) map[string]string {
@@ -121,15 +131,16 @@ func (w *Workload) patchFiles(patches []patchFile, folder string) map[string]str
 	out, script := map[string]string{}, path.Join("apply", w.Namespace, w.Name+".sh")
 	within := func(name string) string { return output.Word(path.Join(filepath.ToSlash(folder), name)) }
 	var trials, steps, undo string
+	forGit := oldVersion(patches) == "" // smaller pods and their autoscaler change together
 	for _, p := range patches {
-		command := fmt.Sprintf("kubectl patch %s %s", output.Word(strings.ToLower(p.Of.GetKind())), output.Word(p.Of.GetName()))
+		command := fmt.Sprintf("kubectl patch %s %s", output.Word(p.Of.KubectlKind()), output.Word(p.Of.GetName()))
 		if w.Namespace != "" {
 			command += " -n " + output.Word(w.Namespace)
 		}
 		command += " --type json"
 		file := p.name + ".yaml"
 		out[file] = fmt.Sprintf("# %s: %s\n# To apply all patches of this workload or none: sh %s\n# %s --patch-file %s\n%s", w.of.label(), p.text, within(script), command, within(file), manifests.YAML(p.Ops))
-		if p.ForManifest != nil {
+		if p.ForManifest != nil && forGit {
 			out["kustomize/"+p.name+".json"] = manifests.JSON(p.ForManifest)
 		}
 		step := fmt.Sprintf(`%s --patch-file "$folder"/%s "$@"`, command, output.Word(file))

@@ -333,7 +333,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 
 // podPrice returns the price of a pod for an hour.
 func podPrice(w *workload, p cli.Prices) float64 {
-	return w.Requests[schemas.CPU]*p.CoreHour + w.Requests[schemas.Memory]/(1<<30)*p.GiBHour + w.gpus*p.GPUHour
+	return w.reserves(schemas.CPU)*p.CoreHour + w.reserves(schemas.Memory)/(1<<30)*p.GiBHour + w.gpus*p.GPUHour
 }
 
 // resized returns an outcome of pods with another size, which may be nil.
@@ -347,7 +347,7 @@ func (w *workload) resized(t *replay.Totals, size *savings.Size, prices cli.Pric
 	out := outcome(t, podPrice(pod, prices))
 	out.SizedHours = out.ReplicaHours
 	if w.Requests[schemas.CPU] > 0 {
-		out.SizedHours *= pod.Requests[schemas.CPU] / w.Requests[schemas.CPU]
+		out.SizedHours *= pod.reserves(schemas.CPU) / w.reserves(schemas.CPU)
 	}
 	return out
 }

@@ -57,7 +57,7 @@ func (x *Workload) size(d *savings.Workload, from, to time.Time, prices cli.Pric
 		}
 		var held *savings.Size
 		held, err = savings.Unproven(d, w.pod, r, from, to)
-		if held != nil && held.Requests[r] < w.pod.Requests[r] {
+		if held != nil && held.Requests[r] < cmp.Or(cmp.Or(s, &savings.Size{}).Requests[r], w.pod.Requests[r]) {
 			size := w.describeSize(held, to.Sub(from), prices)
 			x.Withheld = append(x.Withheld, fmt.Sprintf("a change to %s would %s, but %s", size.Text, size.Saved.spell(false), w.rule(r)))
 		}
@@ -71,7 +71,7 @@ func (w *workload) describeSize(s *savings.Size, period time.Duration, prices cl
 	out, hours := &Size{Container: w.main, Requests: s.Requests, BadMinutes: s.Resized.UnderProvisionedMinutes}, period.Hours()
 	fewer := s.Today.ReplicaHours() - s.Resized.ReplicaHours()
 	saved := func(r schemas.Resource) float64 {
-		return w.Requests[r]*fewer + (p.Requests[r]-cmp.Or(s.Requests[r], p.Requests[r]))*s.Resized.ReplicaHours()
+		return w.reserves(r)*fewer + (p.Requests[r]-cmp.Or(s.Requests[r], p.Requests[r]))*s.Resized.ReplicaHours()
 	}
 	cores, memory := saved(schemas.CPU), saved(schemas.Memory)/gib
 	out.Saved = Saved{cores / hours, memory / hours, cores*prices.CoreHour + memory*prices.GiBHour + w.gpus*fewer*prices.GPUHour}

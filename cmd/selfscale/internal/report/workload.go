@@ -68,6 +68,8 @@ type workload struct {
 	// autoscaler and object are the two as a patch needs them, or nil. named says that an API server has told the ID.
 	autoscaler, object *manifests.Object
 	named              bool
+	// rules are those of its cluster, or nil if they are not known.
+	rules *manifests.Rules
 	// unit is that of [manifests.Autoscaler], or 0.
 	unit     float64
 	calendar calendar.Calendar

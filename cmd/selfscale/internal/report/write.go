@@ -62,6 +62,10 @@ func (r *Report) writeFiles(folder, protection string, budget *int32) (policies,
 			continue
 		}
 		id, settings, missing := w.policy()
+		settings.Budget = budget
+		if protection != schemas.DefaultPolicy().Protection {
+			settings.Protection = &protection
+		}
 		s := service{id.Namespace, id.Service}
 		if slices.ContainsFunc(services[s], func(c v1alpha1.ComponentSettings) bool { return c.Name == id.Component }) {
 			id.Component = w.of.ref.Name
@@ -76,7 +80,7 @@ func (r *Report) writeFiles(folder, protection string, budget *int32) (policies,
 		}
 	}
 	for s, components := range services {
-		data, err := policy(s.namespace, s.name, protection, budget, components)
+		data, err := policy(s.namespace, s.name, components)
 		if err != nil {
 			return 0, 0, schemas.WithCode(schemas.CodeInternal, err)
 		}
@@ -114,14 +118,11 @@ func (w *Workload) policy() (id schemas.ComponentID, settings schemas.Settings, 
 	return id, settings, missing
 }
 
-// policy returns a ScalingPolicy that switches components on. The others stay in mode Shadow.
-func policy(namespace, service, protection string, budget *int32, components []v1alpha1.ComponentSettings) ([]byte, error) {
-	shadow := schemas.Shadow
+// policy returns a ScalingPolicy that switches components on. It sets nothing for the whole service, so the others
+// keep what they inherit.
+func policy(namespace, service string, components []v1alpha1.ComponentSettings) ([]byte, error) {
 	slices.SortFunc(components, func(a, b v1alpha1.ComponentSettings) int { return strings.Compare(a.Name, b.Name) })
-	spec := v1alpha1.ScalingPolicySpec{Service: service, Settings: schemas.Settings{Mode: &shadow, Budget: budget}, Components: components}
-	if protection != schemas.DefaultPolicy().Protection {
-		spec.Protection = &protection
-	}
+	spec := v1alpha1.ScalingPolicySpec{Service: service, Components: components}
 	data, err := yaml.Marshal(struct {
 		metav1.TypeMeta `json:",inline"`
 		Metadata        map[string]string          `json:"metadata"`

@@ -144,6 +144,14 @@ func from(hour int, before, after string) func(int) string {
 	}
 }
 
+func withInit(requests string) string {
+	return strings.Replace(deployment(app), "spec: {containers:", "spec: {initContainers: [{name: migrate, resources: {requests: "+requests+"}}], containers:", 1)
+}
+
+func limitRange(namespace, limits string) string {
+	return "{apiVersion: v1, kind: LimitRange, metadata: {name: team, namespace: " + namespace + "}, spec: {limits: [{type: Container, " + limits + "}]}}"
+}
+
 func TestRequestsFallOnlyWithEvidenceAndTheirObject(t *testing.T) {
 	const (
 		halved = `"requests":{"cpu":"1","memory":"2Gi"}`
@@ -170,12 +178,21 @@ func TestRequestsFallOnlyWithEvidenceAndTheirObject(t *testing.T) {
 		"a limit": {sizes, always("2,4Gi,4400Mi,1"), []string{deployment(`{name: app, resources: {requests: {cpu: "2", memory: 4Gi}, limits: {memory: 5Gi}}}`)},
 			`"limits":{"memory":"5Gi"},"requests":{"cpu":"1","memory":"5118Mi"}`, ""},
 		"limits alone": {sizes, plain, []string{deployment(`{name: app, resources: {limits: {cpu: "2", memory: 4Gi}}}`)},
-			`"limits":{"cpu":"2","memory":"2Gi"},"requests":{"memory":"2Gi"}`, "would save 3.00 cores, but the lower CPU limit"},
-		"a VerticalPodAutoscaler": {sizes, plain, []string{deployment(app), vpa}, same, "but a VerticalPodAutoscaler sets its requests"},
-		"another template":        {sizes, always("2,3Gi,1Gi,0"), []string{deployment(app)}, same, "the measured pods request 3Gi of memory, and container app of the template 4Gi"},
-		"whole pods":              {sizes, always("4,8Gi,1Gi,0"), []string{deployment(proxy, app)}, `"name":"app","resources":{` + same, "--file-label container=NAME"},
-		"one of two containers":   {sizes + ",component,container", always("2,4Gi,1Gi,0,web,app"), []string{deployment(proxy, app)}, same + `}},{"name":"app","resources":{"requests":{"cpu":"2","memory":"2Gi"}`, ""},
-		"an injected container":   {sizes + ",component,container", always("2,4Gi,1Gi,0,web,agent"), []string{deployment(app)}, same, ""},
+			`"limits":{"cpu":"2","memory":"4Gi"}}`, "would save 3.00 cores, but the lower CPU limit"},
+		"Guaranteed pods":                             {sizes, plain, []string{deployment(`{name: app, resources: {limits: {cpu: "2", memory: 4Gi}}}`)}, `"limits":{"cpu":"2","memory":"4Gi"}}`, "a lower memory limit could kill them"},
+		"a heap in the environment":                   {sizes, plain, []string{deployment(strings.Replace(app, "resources:", "env: [{name: JAVA_OPTS, value: -server -Xmx3g}], resources:", 1))}, cpu, "sizes its heap with -Xmx,"},
+		"a heap in the arguments":                     {sizes, plain, []string{deployment(strings.Replace(app, "resources:", "args: [--max_old_space_size=3000], resources:", 1))}, cpu, "--max_old_space_size"},
+		"a peak that grows":                           {sizes, func(hour int) string { return fmt.Sprintf("2,4Gi,%dMi,0", 200+4*hour) }, []string{deployment(app)}, cpu, "has grown by over a tenth"},
+		"a large init container":                      {sizes, plain, []string{withInit(`{cpu: "2", memory: 6Gi}`)}, same, "an init container requests so much"},
+		"a smaller init container":                    {sizes, plain, []string{withInit(`{cpu: 1200m, memory: 3Gi}`)}, `"requests":{"cpu":"1500m","memory":"3Gi"}`, "would save 1.50 cores, and save 3.00 GiB"},
+		"a LimitRange":                                {sizes, plain, []string{deployment(app), limitRange("maps", "default: {cpu: 4}, maxLimitRequestRatio: {cpu: 2}, min: {memory: 3Gi}")}, `"requests":{"cpu":"2","memory":"3Gi"}`, "the LimitRange team would forbid"},
+		"a LimitRange elsewhere":                      {sizes, plain, []string{deployment(app), limitRange("mail", "min: {memory: 3Gi}")}, halved, ""},
+		"a VerticalPodAutoscaler without a namespace": {sizes, plain, []string{deployment(app), strings.Replace(vpa, ", namespace: maps", "", 1)}, same, "but a VerticalPodAutoscaler"},
+		"a VerticalPodAutoscaler":                     {sizes, plain, []string{deployment(app), vpa}, same, "but a VerticalPodAutoscaler sets its requests"},
+		"another template":                            {sizes, always("2,3Gi,1Gi,0"), []string{deployment(app)}, same, "the measured pods request 3Gi of memory, and container app of the template 4Gi"},
+		"whole pods":                                  {sizes, always("4,8Gi,1Gi,0"), []string{deployment(proxy, app)}, `"name":"app","resources":{` + same, "--file-label container=NAME"},
+		"one of two containers":                       {sizes + ",component,container", always("2,4Gi,1Gi,0,web,app"), []string{deployment(proxy, app)}, same + `}},{"name":"app","resources":{"requests":{"cpu":"2","memory":"2Gi"}`, ""},
+		"an injected container":                       {sizes + ",component,container", always("2,4Gi,1Gi,0,web,agent"), []string{deployment(app)}, same, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := write(t, idlePods(t, tt.header, tt.rest), append(tt.manifests, hpaOn(3, onCPU))...)
@@ -200,8 +217,8 @@ func TestAPatchChangesTheMeasuredContainerAndFailsOnAnotherObject(t *testing.T) 
 			t.Errorf("the patch applies to another object: %s", got)
 		}
 	}
-	if w.Recommended.SizedHours != w.Today.ReplicaHours/2 || w.files["apply/maps/web.sh"] == "" {
-		t.Errorf("the figures are %+v, and the files %v; want those of half the pods, and a script", w.Outcomes, w.files)
+	if w.Recommended.SizedHours != w.Today.ReplicaHours*3/4 || w.files["apply/maps/web.sh"] == "" {
+		t.Errorf("the figures are %+v, and the files %v; want three quarters, because the proxy keeps its request, and a script", w.Outcomes, w.files)
 	}
 }
 

@@ -1,0 +1,173 @@
+package manifests
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// Rules are the objects of a cluster that limit how a workload may change. The zero value has none.
+type Rules struct {
+	limitRanges []corev1.LimitRange
+	budgets     []policyv1.PodDisruptionBudget
+}
+
+// Add adds a LimitRange or a PodDisruptionBudget, and ignores other kinds.
+func (r *Rules) Add(o *unstructured.Unstructured) (err error) {
+	switch o.GetKind() {
+	case "LimitRange":
+		r.limitRanges, err = appendTyped(r.limitRanges, o)
+	case "PodDisruptionBudget":
+		r.budgets, err = appendTyped(r.budgets, o)
+	}
+	return err
+}
+
+func appendTyped[T any](list []T, o *unstructured.Unstructured) ([]T, error) {
+	var typed T
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &typed); err != nil {
+		return list, schemas.Errorf(schemas.CodeInvalidData, "%s %.253q: %w", o.GetKind(), o.GetName(), err)
+	}
+	return append(list, typed), nil
+}
+
+// inNamespace reports whether an object may be in a namespace. Either may be unknown.
+func inNamespace(o *metav1.ObjectMeta, namespace string) bool {
+	return o.Namespace == namespace || o.Namespace == "" || namespace == ""
+}
+
+// FewestPods returns the lowest number of pods at which the PodDisruptionBudgets still let a node be drained, and
+// the name of the one that asks for it. Without the workload's object, which may be nil, each of the namespace counts.
+func (r *Rules) FewestPods(namespace string, workload *Object) (pods int32, name string) {
+	for i := range r.budgets {
+		b := &r.budgets[i]
+		selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
+		known := workload != nil && !workload.Partial && err == nil
+		if !inNamespace(&b.ObjectMeta, namespace) || known && !selector.Matches(labels.Set(workload.Template.Labels)) {
+			continue
+		}
+		if n := drainable(b.Spec.MinAvailable); n > pods {
+			pods, name = n, cluster.Printable(b.Name)
+		}
+	}
+	return pods, name
+}
+
+// drainable returns the fewest pods of which one may be evicted. It is 0 if their number makes no difference.
+func drainable(minAvailable *intstr.IntOrString) int32 {
+	if minAvailable == nil {
+		return 0
+	}
+	if minAvailable.Type == intstr.Int {
+		return min(minAvailable.IntVal, schemas.MaxReplicas) + 1
+	}
+	for pods := 1; pods <= 100; pods++ { // 99 % need the most
+		if needed, err := intstr.GetScaledValueFromIntOrPercent(minAvailable, pods, true); err == nil && needed < pods {
+			return int32(pods)
+		}
+	}
+	return 0
+}
+
+// Bound is a limit for the request of a container, with its reason as a clause and a remedy.
+type Bound struct {
+	Value float64
+	Why   string
+}
+
+// Bounds returns the lowest and the highest request of a resource that a container of a workload may be given. Limit
+// is its limit, or 0 if it has none or that changes with the request.
+func (r *Rules) Bounds(o *Object, container int, of schemas.Resource, limit float64) (least, most Bound) {
+	requests, _ := o.Resources(container)
+	most.Value = math.Inf(1)
+	raise := func(value float64, why string) {
+		if value > least.Value {
+			least = Bound{value, why}
+		}
+	}
+	raise(o.keptByInit(container, of), "an init container requests so much that the scheduler would reserve more than that. Lower its request first")
+	if flag := heapFlag(&o.Template.Spec.Containers[container]); flag != "" && of == schemas.Memory {
+		raise(requests[of], "the container sizes its heap with "+flag+", and may fill that later. Change both by hand")
+	}
+	others := cluster.Reserved(&o.Template.Spec)[of] - requests[of]
+	for i := range r.limitRanges {
+		x := &r.limitRanges[i]
+		why := "the LimitRange " + cluster.Printable(x.Name) + " would forbid such pods. Change it, or the limits of the container, first"
+		for _, item := range x.Spec.Limits {
+			if !inNamespace(&x.ObjectMeta, o.GetNamespace()) || item.Type != corev1.LimitTypeContainer && item.Type != corev1.LimitTypePod {
+				continue
+			}
+			rest := 0.0
+			if item.Type == corev1.LimitTypePod {
+				rest = others
+			}
+			lowest, highest := rangeOf(&item, of, limit)
+			raise(lowest, why) // for a whole pod, this asks for more than is needed
+			if highest-rest < most.Value {
+				most = Bound{highest - rest, why}
+			}
+		}
+	}
+	return least, most
+}
+
+// rangeOf returns the requests that an entry of a LimitRange allows under a limit.
+func rangeOf(item *corev1.LimitRangeItem, of schemas.Resource, limit float64) (least, most float64) {
+	name := corev1.ResourceName(of)
+	most = math.Inf(1)
+	if q, ok := item.Min[name]; ok {
+		least = cluster.Quantity(&q, of)
+	}
+	if q, ok := item.Max[name]; ok {
+		most = cluster.Quantity(&q, of)
+	}
+	if q, ok := item.Default[name]; ok && limit == 0 { // which becomes its limit
+		limit = cluster.Quantity(&q, of)
+		most = min(most, limit)
+	}
+	if ratio, ok := item.MaxLimitRequestRatio[name]; ok && ratio.AsApproximateFloat64() > 0 {
+		least = max(least, limit/ratio.AsApproximateFloat64())
+	}
+	return least, most
+}
+
+// keptByInit returns the request of a container below which the scheduler reserves no less for the pod, because of
+// its init containers.
+func (o *Object) keptByInit(container int, of schemas.Resource) float64 {
+	reserved := func(request int64) float64 {
+		spec := o.Template.Spec.DeepCopy()
+		spec.Containers[container].Resources = corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceName(of): *resource.NewQuantity(request, resource.DecimalSI)}}
+		return cluster.Reserved(spec)[of]
+	}
+	ample := int64(math.Ceil(cluster.Reserved(&o.Template.Spec)[of]))
+	others := reserved(ample) - float64(ample)
+	return math.Round(1000*(reserved(0)-others)) / 1000
+}
+
+// heapSetting matches the options with which the usual runtimes size their heap.
+var heapSetting = regexp.MustCompile(`-Xm[xs]\b|-Xm[xs][0-9$]|-XX:(Max|Initial|Min)(HeapSize|RAM)|--max[-_]old[-_]space[-_]size|GOMEMLIMIT|GCHeapHardLimit|HEAP_(SIZE|OPTS)|MAX_HEAP`)
+
+// heapFlag returns what sizes the heap of a container's runtime, or "".
+func heapFlag(c *corev1.Container) string {
+	texts := slices.Concat(c.Command, c.Args)
+	for _, v := range c.Env {
+		if from := v.ValueFrom; from != nil && from.ResourceFieldRef != nil && from.ResourceFieldRef.Resource == "requests.memory" {
+			return cluster.Printable(v.Name)
+		}
+		texts = append(texts, v.Name, v.Value)
+	}
+	return strings.TrimRight(heapSetting.FindString(strings.Join(texts, " ")), "0123456789$")
+}
