@@ -24,7 +24,15 @@ func (s *snapshot) SetFloors(ctx context.Context, floors event.Floors, stays fun
 
 func (s *snapshot) TryFloors(ctx context.Context, floors event.Floors, now time.Time) map[schemas.ComponentID]event.Written {
 	asked := s.requests(floors)
-	return s.written(floors, asked, s.keeper.TryEventFloors(ctx, now, asked))
+	results := s.keeper.TryEventFloors(ctx, now, asked)
+	out := s.written(floors, asked, results)
+	for _, r := range results {
+		// Only an answer with the record of the floor shows what has become of the write.
+		if r.Err == nil && r.Autoscaler.Object.GetAnnotations()[cluster.AnnotationComponent] == "" {
+			delete(out, r.Component)
+		}
+	}
+	return out
 }
 
 func (s *snapshot) requests(floors event.Floors) (out []bind.EventFloor) {

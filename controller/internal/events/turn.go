@@ -240,8 +240,9 @@ func (f *fleet) tryFloors(ctx context.Context, a *accepted, now time.Time, inclu
 		return x.Floor
 	})
 	refusals := map[schemas.ComponentID]string{}
-	for id, w := range f.TryFloors(ctx, floors, now) {
-		refusals[id] = w.Refusal
+	written := f.TryFloors(ctx, floors, now)
+	for id := range floors {
+		refusals[id] = written[id].Refusal
 	}
 	return refusals
 }

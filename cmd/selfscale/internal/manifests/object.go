@@ -49,7 +49,7 @@ func NewWorkload(o *unstructured.Unstructured) (*Object, error) {
 	}
 	// An API server has one spelling for the quantities of its own kinds, and leaves those of custom resources.
 	for i, c := range list {
-		if fields, ok := c.(map[string]any); ok && slices.Contains([]string{"Deployment", "StatefulSet", "ReplicaSet"}, o.GetKind()) {
+		if fields, ok := c.(map[string]any); ok && slices.Contains([]string{"deployment", "statefulset", "replicaset"}, out.KubectlKind()) {
 			fields["resources"], _ = runtime.DefaultUnstructuredConverter.ToUnstructured(&out.Template.Spec.Containers[i].Resources) // it was JSON before
 		}
 	}

@@ -35,8 +35,9 @@ func TestAMinimumStaysAboveADisruptionBudget(t *testing.T) {
 
 func TestAPatchNamesTheGroupOfACustomKindAndFollowsAWorkloadRef(t *testing.T) {
 	o := idlePods(t, sizes, always("2,4Gi,1Gi,0"))
+	custom := strings.Replace(deployment(app), `"2"`, "2000m", 1) // which an API server leaves as it is
 	kruise := strings.NewReplacer("apps/v1", "apps.kruise.io/v1beta1", "Deployment", "StatefulSet")
-	if text := write(t, o, kruise.Replace(deployment(app)), kruise.Replace(hpaOn(3, onCPU))).files["sizes/maps/web-2-pods.yaml"]; !strings.Contains(text, "kubectl patch statefulset.apps.kruise.io web") {
+	if text := write(t, o, kruise.Replace(custom), kruise.Replace(hpaOn(3, onCPU))).files["sizes/maps/web-2-pods.yaml"]; !strings.Contains(text, "kubectl patch statefulset.apps.kruise.io web") || !strings.Contains(text, "2000m") {
 		t.Errorf("the patch is\n%s", text)
 	}
 	template := strings.Replace(deployment(app), "name: web", "name: template", 1)
