@@ -48,6 +48,7 @@ func (*events) Check(_ context.Context, e schemas.ScalingEvent) (schemas.Scaling
 				return fmt.Sprintf(`kubectl patch hpa %s --namespace shop --type merge --patch '{"spec":{"maxReplicas":%d}}'`, name, n)
 			},
 		}
+		w.Policy.Mode = schemas.Auto
 		w.Policy.MaxReplicas = []int32{30, 7, 30}[i]
 		workloads = append(workloads, w)
 	}
