@@ -22,8 +22,8 @@ import (
 type PartReader interface {
 	// Service returns the policy and the components of one service, as they are now.
 	Service(ctx context.Context, namespace, service string) (ServicePolicy, []wire.Component, error)
-	// ReadWorkloads looks for workloads, unless it has just done so, and reports whether it has. It changes nothing.
-	ReadWorkloads(ctx context.Context) (bool, error)
+	// ReadWorkloads looks for workloads, unless it has just done so. It changes nothing.
+	ReadWorkloads(ctx context.Context) error
 }
 
 // catalog holds the components and policies as they were last seen.
@@ -99,7 +99,7 @@ func (c *catalog) rediscover(ctx context.Context, now time.Time) error {
 	if !ok {
 		return nil
 	}
-	if read, err := reader.ReadWorkloads(ctx); err != nil || !read {
+	if err := reader.ReadWorkloads(ctx); err != nil {
 		return err
 	}
 	return c.refresh(ctx, now)

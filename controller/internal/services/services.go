@@ -140,10 +140,9 @@ func componentsOf(set *workloads.Set, key cluster.ServiceKey) (out []*cluster.Co
 }
 
 // ReadWorkloads implements [api.PartReader].
-func (s *Services) ReadWorkloads(ctx context.Context) (bool, error) {
-	before := s.set.Load()
-	after, err := s.workloads(ctx, 10*time.Second)
-	return after != before, err
+func (s *Services) ReadWorkloads(ctx context.Context) error {
+	_, err := s.workloads(ctx, 10*time.Second)
+	return err
 }
 
 // Service implements [api.PartReader].

@@ -352,7 +352,7 @@ func TestAChangeOfOneServiceListsNothing(t *testing.T) {
 
 	server.Load("kubectl", workload("news", "feed"))
 	clock.SetTime(clock.Now().Add(15 * time.Second))
-	_, err := s.ReadWorkloads(t.Context())
+	err := s.ReadWorkloads(t.Context())
 	if all, _ := s.Components(t.Context()); err != nil || len(all) != 3 {
 		t.Errorf("there are %d components (%v), want the new one, too", len(all), err)
 	}
