@@ -52,7 +52,11 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		after[s.ID] = s
 		pending = pending || d != nil && d.Pending
 		givenBack := d != nil && c.plateauUnder(d) != nil // a run with the same samples would take it again
-		if undecided(&s.Component, &old.Component, known, d) || !givenBack && c.missing.tell(&s.Component, d, f.read, now) {
+		outdated := undecided(&s.Component, &old.Component, known, d)
+		if c.decided[s.ID] == nil && d != nil && !d.Applied { // its first run may have begun before it had a policy
+			outdated = outdated || undecided(&s.Component, &Component{}, false, d)
+		}
+		if outdated || !givenBack && c.missing.tell(&s.Component, d, f.read, now) {
 			on = append(on, s.ID)
 		}
 		if d != nil {
@@ -60,6 +64,7 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		}
 	}
 	c.shortSince = shortSince
+	c.decided = f.decisions
 	if pending {
 		c.kick("pending")
 	}

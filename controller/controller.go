@@ -137,9 +137,10 @@ type Controller struct {
 	// ledger and balanced belong to the task balance. Balanced is the end of the data of its
 	// last table.
 	ledger     balance.Ledger
-	missing    missing                           // belongs to the task components
-	shortSince map[schemas.ComponentID]time.Time // the same, see [State.noteShortfall]
-	firstLook  time.Time                         // the same: when it first found the components
+	missing    missing                                   // belongs to the task components
+	shortSince map[schemas.ComponentID]time.Time         // the same, see [State.noteShortfall]
+	decided    map[schemas.ComponentID]*schemas.Decision // the same: the decisions that its last turn knew
+	firstLook  time.Time                                 // the same: when it first found the components
 	balanced   time.Time
 	// followers belong to the task live.
 	followers map[schemas.ComponentID]*follower

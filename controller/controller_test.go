@@ -250,6 +250,20 @@ func TestWhatIsChangedIsDecidedAboutSoon(t *testing.T) {
 	}
 }
 
+func TestAFirstDecisionThatHasMissedModeAutoIsMadeAgain(t *testing.T) {
+	w := newWorld(t, func(c *controller.Config) { c.Plans = nil })
+	w.cluster.components = []controller.Component{{ID: web("a"), Mode: schemas.Auto}}
+	w.turn("store", "components")
+	w.decide(schemas.FloorRaised, 3, "a") // in mode Shadow, because the policy did not exist yet
+	for range 3 {
+		w.turn("store", "components")
+		w.clock.Step(time.Minute)
+		w.turn("runs")
+		w.runs.finish("infer", workflows.Failed)
+	}
+	same(t, "runs", []string{"infer-mode-2026-03-16T120000Z"}, w.runs.ids())
+}
+
 func TestWhatIsSwitchedOnWaitsWhileCyclesAreSuspended(t *testing.T) {
 	w := newWorld(t, func(c *controller.Config) { c.Plans = nil })
 	w.suspended["cycle"] = true
