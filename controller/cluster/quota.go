@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/self-scaling/self-scaling/controller/internal/namespaces"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -31,7 +32,7 @@ func (c *Client) Quotas(ctx context.Context, scope Scope) (Quotas, error) {
 				listed = append(listed, corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Namespace: q.Namespace, Name: q.Name}, Spec: q.Spec, Status: q.Status})
 			})
 		})
-		if schemas.CodeOf(err) == schemas.CodeInvalidConfig || schemas.CodeOf(err) == schemas.CodeNotFound {
+		if schemas.CodeOf(err) == schemas.CodeInvalidConfig || schemas.CodeOf(err) == schemas.CodeNotFound || ns != metav1.NamespaceAll && namespaces.Broken(err) {
 			out[ns] = nil
 			continue
 		}

@@ -33,7 +33,7 @@ func ReleaseAll(ctx context.Context, client *cluster.Client, namespaces ...strin
 		return 0, err
 	}
 	n, err := everywhere(ctx, client, all, time.Time{}, floor.Remove, namespaces)
-	return n, cmp.Or(errors.Join(err, forgetCopies(ctx, client, namespaces)), unread.orNil())
+	return n, cmp.Or(errors.Join(err, forgetCopies(ctx, client, namespaces)), unread)
 }
 
 // UnreadError names the namespaces that are gone or forbidden. All others have been handled.
@@ -44,23 +44,23 @@ func (e *UnreadError) Error() string {
 	return "the autoscalers in " + strings.Join(e.Namespaces, ", ") + " were not checked, because the namespace is deleted or may not be read"
 }
 
-func (e *UnreadError) orNil() error {
-	if len(e.Namespaces) == 0 {
-		return nil
-	}
-	return schemas.WithCode(schemas.CodeInvalidConfig, e)
-}
-
-// listReadable returns the autoscalers of the namespaces that may be read, and names the others.
-func listReadable(ctx context.Context, client *cluster.Client, namespaces []string) (*cluster.Autoscalers, *UnreadError, error) {
-	all, err := client.Autoscalers(ctx, namespaces...)
+// listReadable returns the autoscalers of the namespaces that can be read, and why others cannot. That is an
+// [UnreadError] only if no further attempt would help.
+func listReadable(ctx context.Context, client *cluster.Client, namespaces []string) (all *cluster.Autoscalers, unread, err error) {
+	all, err = client.Autoscalers(ctx, namespaces...)
 	if len(namespaces) > 0 && apierrors.IsForbidden(err) { // by each of them
-		return cluster.NewAutoscalers(), &UnreadError{namespaces}, nil
+		return cluster.NewAutoscalers(), schemas.WithCode(schemas.CodeInvalidConfig, &UnreadError{namespaces}), nil
 	}
-	if err != nil {
-		return nil, nil, err
+	if err != nil || len(all.Unread()) == 0 {
+		return all, nil, err
 	}
-	return all, &UnreadError{slices.Sorted(maps.Keys(all.Unread()))}, nil
+	names := slices.Sorted(maps.Keys(all.Unread()))
+	for _, name := range names {
+		if failure := all.Unread()[name]; !apierrors.IsForbidden(failure) {
+			return all, fmt.Errorf("namespace %s: %w", name, failure), nil
+		}
+	}
+	return all, schemas.WithCode(schemas.CodeInvalidConfig, &UnreadError{names}), nil
 }
 
 // forgetCopies removes the records from the HPAs of ScaledObjects. KEDA copies annotations to them, and
@@ -140,7 +140,7 @@ func listChanges(ctx context.Context, client *cluster.Client, action floor.Actio
 		}
 		out = append(out, Borrowed{a.Object.GetNamespace(), a.String(), changes, a.Object.GetAnnotations()[cluster.AnnotationComponent]})
 	}
-	return out, unread.orNil()
+	return out, unread
 }
 
 // Release restores the user's number and target in one autoscaler and removes the annotations.

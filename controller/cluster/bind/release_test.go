@@ -94,3 +94,26 @@ spec: {minReplicas: 6, maxReplicas: 8}`)
 		}
 	}
 }
+
+func TestAReleaseGoesOnPastAServerErrorAndFails(t *testing.T) {
+	f := start(t, `apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: web, annotations: {self-scaling.github.io/floor: "6", self-scaling.github.io/user-min-replicas: "2"}}
+spec: {minReplicas: 6, maxReplicas: 8}`)
+	f.server.Fail = func(_, path string) *apierrors.StatusError {
+		switch {
+		case strings.Contains(path, "/namespaces/broken/"):
+			return apierrors.NewServiceUnavailable("try again")
+		case strings.Contains(path, "/namespaces/gone/"):
+			return apierrors.NewForbidden(cluster.HPAResource.GroupResource(), "", errors.New("no Role"))
+		}
+		return nil
+	}
+	for released, namespaces := range [][]string{{"broken", "gone"}, {"broken", "gone", "default"}} {
+		n, err := bind.ReleaseAll(t.Context(), f.client, namespaces...)
+		var unread *bind.UnreadError
+		if n != released || !apierrors.IsServiceUnavailable(err) || errors.As(err, &unread) {
+			t.Errorf("in %v, %d floors were released (%v), want %d, and an error that no uninstall passes over", namespaces, n, err, released)
+		}
+	}
+}

@@ -30,7 +30,7 @@ var released = []metav1.Condition{
 // them. The policies stay, and would otherwise go on to show floors that nobody holds. A
 // controller that still runs writes the status again.
 func Forget(ctx context.Context, client *cluster.Client, namespaces ...string) error {
-	policies, _, err := client.ListPolicies(ctx, namespaces...)
+	policies, unreadable, err := client.ListPolicies(ctx, namespaces...)
 	if schemas.CodeOf(err) == schemas.CodeNotFound { // the definition has gone, too
 		return nil
 	}
@@ -38,6 +38,11 @@ func Forget(ctx context.Context, client *cluster.Client, namespaces ...string) e
 		return err
 	}
 	var errs []error
+	for _, failure := range unreadable {
+		if schemas.CodeOf(failure) == schemas.CodeUnavailable {
+			errs = append(errs, failure)
+		}
+	}
 	for _, p := range policies {
 		if len(p.Status.Conditions) == 0 { // no controller has seen it
 			continue

@@ -1,8 +1,11 @@
-// Package namespaces reads the watched namespaces one by one, so that one which is gone or forbidden affects
-// only itself. A deleted namespace takes our Role with it, so the API server refuses both in the same way.
+// Package namespaces reads the watched namespaces one by one, so that one which is gone, forbidden or broken affects
+// only itself. A deleted namespace takes our Role with it, so the API server refuses the first two in the same way.
 package namespaces
 
 import (
+	"errors"
+	"net/http"
+
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -22,7 +25,7 @@ func (u Unread) Each(names []string, list func(namespace string) error) error {
 			continue
 		}
 		err := list(name)
-		if apierrors.IsForbidden(err) {
+		if apierrors.IsForbidden(err) || Broken(err) {
 			u[name] = err
 		} else if err != nil {
 			return err
@@ -31,12 +34,25 @@ func (u Unread) Each(names []string, list func(namespace string) error) error {
 	return u.All(names)
 }
 
-// All returns a refusal if none of the namespaces could be read, and otherwise nil.
+// Broken reports whether the API server has answered with an error of its own, as it does to a list with an object
+// that it cannot decode or convert. A server that does not answer in time is not asked for further namespaces.
+func Broken(err error) bool {
+	var answer apierrors.APIStatus
+	if !errors.As(err, &answer) {
+		return false
+	}
+	return answer.Status().Code >= http.StatusInternalServerError && answer.Status().Code != http.StatusGatewayTimeout && !apierrors.IsServerTimeout(err)
+}
+
+// All returns a refusal if none of the namespaces could be read, and otherwise nil. It is a lack of permission
+// only if that holds for each of them.
 func (u Unread) All(names []string) (refusal error) {
 	for _, name := range names {
-		refusal = u[name]
-		if refusal == nil {
-			break
+		if u[name] == nil {
+			return nil
+		}
+		if !Broken(refusal) {
+			refusal = u[name]
 		}
 	}
 	return refusal
