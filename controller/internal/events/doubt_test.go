@@ -326,3 +326,58 @@ func TestAYearOfDailyEventsFitsIntoThePolicyOfALargeGroup(t *testing.T) {
 		t.Errorf("the last workload has %d periods, want those of five weeks", got)
 	}
 }
+
+func TestAnyWriterGoesOnToAnEventThatFollows(t *testing.T) {
+	for replicas, want := range map[int]int32{8: 8, 20: 12} {
+		w := newWorld(t, workload("web", auto, ""))
+		w.create("sale", "duration: 1h, replicas: 12")
+		w.create("after", fmt.Sprintf("start: '2026-11-27T13:00:00Z', duration: 1h, replicas: %d", replicas))
+		w.create("later", "start: '2026-11-27T15:00:00Z', duration: 1h, replicas: 9")
+		w.has(0, 12)
+		if got := w.sweep(time.Hour); got != want {
+			t.Errorf("without a controller, minReplicas is %d between an event of 12 and one of %d, want %d", got, replicas, want)
+		}
+		if got := w.sweep(2 * time.Hour); got != 2 {
+			t.Errorf("after both events, minReplicas is %d, want 2", got)
+		}
+	}
+}
+
+func TestAnEventThatFollowsKeepsNothingAfterTheFirstIsDeleted(t *testing.T) {
+	w := newWorld(t, workload("web", auto, ""))
+	w.create("sale", "duration: 1h, replicas: 12")
+	w.create("after", "start: '2026-11-27T13:00:00Z', duration: 1h, replicas: 8")
+	w.has(0, 12)
+	w.server.Delete("scalingevents", "shop", "sale")
+	w.has(time.Minute, 2)
+}
+
+func TestAnEventWithAnIgnoredEditStaysEnded(t *testing.T) {
+	w := newWorld(t, workload("web", auto, ""))
+	w.create("sale", "duration: 1h, replicas: 8")
+	w.has(0, 8)
+	w.patch(resource, "sale", `{"spec":{"timeZone":"Europe/Madird"}}`)
+	for _, after := range []time.Duration{time.Hour, 2 * time.Hour, 3 * time.Hour} {
+		w.has(after, 2)
+		if s := w.status("sale"); s.Phase != schemas.EventEnded || !strings.Contains(strings.Join(s.Warnings, " "), "Madird") {
+			t.Errorf("after %s, the event is %s with the warnings %q, want Ended and the mistake", after, s.Phase, s.Warnings)
+		}
+	}
+}
+
+func TestAServerErrorInOneNamespaceStopsNoEventElsewhere(t *testing.T) {
+	for _, broken := range []string{"scalingpolicies", "pods", "deployments", "horizontalpodautoscalers", "resourcequotas"} {
+		w := newWorld(t, workload("web", auto, ""))
+		w.watch("bank", "shop")
+		w.create("sale", "duration: 1h, replicas: 8")
+		w.server.Fail = func(_, path string) *apierrors.StatusError {
+			if strings.HasSuffix(path, "/bank/"+broken) {
+				return apierrors.NewInternalError(errors.New("an object cannot be decoded"))
+			}
+			return nil
+		}
+		if got, err := w.turn(NewRunner(w.options), 0); got != 8 {
+			t.Errorf("without the %s of another namespace, minReplicas is %d, want 8: %v", broken, got, err)
+		}
+	}
+}

@@ -9,6 +9,7 @@ package events
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
 	"time"
@@ -103,7 +104,8 @@ func (in *installation) accept(o *event.Object) (*accepted, error) {
 	if a.ignored == nil {
 		return a, nil
 	}
-	if !running(&o.Status) || o.Unreadable != nil && o.Status.Accepted == nil {
+	endedWithIt := o.Status.Phase == schemas.EventEnded && planned(o) && o.Status.Accepted != nil
+	if !running(&o.Status) && !endedWithIt || o.Unreadable != nil && o.Status.Accepted == nil {
 		return nil, a.ignored
 	}
 	// Release 0.3.0 kept no accepted spec, and allowed a start whose offset contradicts the time zone.
@@ -123,6 +125,14 @@ func (in *installation) stillWatched(names []string) []string {
 		return names
 	}
 	return left
+}
+
+// warnings says if the spec of the object is ignored.
+func (a *accepted) warnings() []string {
+	if a.ignored == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("The event keeps its last valid plan, because its spec is not valid: %.400s.", a.ignored.Error())}
 }
 
 func running(s *schemas.EventStatus) bool {

@@ -147,10 +147,8 @@ func onlyPlanned(e *schemas.ScalingEvent, workloads []event.Workload) []event.Wo
 }
 
 // warnings returns what is wrong with the spec of an event that is carried out.
-func (f *fleet) warnings(a *accepted) (out []string) {
-	if a.ignored != nil {
-		out = append(out, fmt.Sprintf("The event keeps its last valid plan, because its spec is not valid: %.400s.", a.ignored.Error()))
-	}
+func (f *fleet) warnings(a *accepted) []string {
+	out := a.warnings()
 	for _, name := range a.namespaces {
 		if err := f.checkNamespace(name); err != nil && len(out) < 10 {
 			out = append(out, fmt.Sprintf("The event may miss workloads: %.400s.", err.Error()))
@@ -247,6 +245,22 @@ func (f *fleet) addFloors(floors event.Floors, a *accepted, pick func(*event.Wor
 		if n := min(pick(w, x), w.Policy.MaxReplicas); n > 0 {
 			floors[w.ID] = append(floors[w.ID], floorOf(&a.ScalingEvent, x, n))
 		}
+	}
+}
+
+// addHandOvers lets each event that has not begun keep the pods of the floors that last until its start. They then
+// stay even if no controller is there to begin it. None of this raises an autoscaler.
+func (f *fleet) addHandOvers(floors event.Floors, open []*accepted) {
+	present := maps.Clone(floors)
+	for _, a := range open {
+		f.addFloors(floors, a, func(_ *event.Workload, x *schemas.EventWorkload) (kept int32) {
+			for _, earlier := range present[x.ID()] {
+				if x.Since.IsZero() && !earlier.Until.Before(a.Status.Start) && earlier.Until.Before(event.Released(&a.ScalingEvent)) {
+					kept = max(kept, min(earlier.Replicas, x.Floor))
+				}
+			}
+			return kept
+		})
 	}
 }
 

@@ -90,6 +90,10 @@ func (t *turn) sort(ctx context.Context, o *event.Object) {
 		return
 	}
 	status := t.Planner.Plan(&a.ScalingEvent, nil, t.now)
+	if a.ignored != nil {
+		status.Accepted = &a.Spec
+		status.Warnings = a.warnings()
+	}
 	event.Observe(&status, t.answers.peaks[resultKey(&a.ScalingEvent)])
 	event.Summarize(&a.Spec, &status, t.now)
 	if refusalOf(t.unread, o.Namespace) == nil { // otherwise, the write would probably fail for ever
@@ -176,6 +180,7 @@ func (t *turn) write(ctx context.Context) map[schemas.ComponentID]event.Written 
 			periods[x.ID()] = append(periods[x.ID()], event.PeriodOf(e, x))
 		})
 	}
+	t.fleet.addHandOvers(floors, t.open)
 	stays := func(key, namespace string) bool {
 		if open[key] {
 			return t.fleet.unread[namespace] != nil
