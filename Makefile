@@ -31,7 +31,7 @@ E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-nginx test-versity
+.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
 
 ##@ Everyday
 
@@ -173,6 +173,9 @@ test-versity: ## run the store's suite against Versity S3 Gateway, and compose.y
 
 test-ceiling: ## run the closed loop with 200 mixtures without a ceiling of cores, and under half their peak (about 10 minutes)
 	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopUnderOneCeiling$$' ./cmd/selfscale/internal/serve -args -mixtures 200
+
+test-crossing: ## cross modes, events, pauses, restarts and refusals at random, with CROSSINGS=500 seeds or only SEEDS=7,16 (about 15 minutes)
+	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopCrossesTheFeatures$$' ./cmd/selfscale/internal/serve -args $(if $(SEEDS),-crossing-seeds '$(SEEDS)' -crossing-log,-crossings '$(or $(CROSSINGS),500)')
 
 test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (about 20 minutes)
 	$(MAKE) test-closed-loop LOOP='-mixtures 200'

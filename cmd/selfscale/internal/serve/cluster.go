@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/api"
@@ -40,13 +41,9 @@ import (
 // reviewQPS limits the reviews of tokens and permissions a second.
 const reviewQPS = 200
 
-// clusterWorld returns the environment for a Kubernetes cluster.
-func clusterWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
+// clusterWorld returns the environment for a Kubernetes cluster. The namespace is that of its kubeconfig.
+func clusterWorld(o cli.ServeOptions, config *rest.Config, namespace string, log *slog.Logger) (*world, error) {
 	entries, err := defaults.Parse(o.Defaults)
-	if err != nil {
-		return nil, err
-	}
-	config, namespace, err := cluster.Config(o.Kubeconfig, o.Context)
 	if err != nil {
 		return nil, err
 	}

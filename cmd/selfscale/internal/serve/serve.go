@@ -32,6 +32,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/embedded"
 	"github.com/self-scaling/self-scaling/controller"
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/schedule"
 	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/jobs"
@@ -123,7 +124,11 @@ func newWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 	if o.Demo {
 		return demoWorld(o)
 	}
-	return clusterWorld(o, log)
+	config, namespace, err := cluster.Config(o.Kubeconfig, o.Context)
+	if err != nil {
+		return nil, err
+	}
+	return clusterWorld(o, config, namespace, log)
 }
 
 // openStore opens the store in a folder or at a URL. Without either, the store of a
