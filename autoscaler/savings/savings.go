@@ -63,6 +63,9 @@ type Saving struct {
 	// Advised with the settings that it advises as well. Each day has the choice of the night
 	// before it, whatever the advice is in the end.
 	Today, Floors, Advised replay.Totals
+	// Applied is what a policy with tuning: apply gives. Unlike Advised, it has the workload's own minReplicas, and
+	// no setting that self-scaling cannot set itself.
+	Applied replay.Totals
 	// Tuned is with the best target and scale-down stabilization of the autoscaler alone.
 	Tuned replay.Totals
 	// Advice is for the time after these days.
@@ -126,7 +129,11 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 		out.Today.Add(x.Alone)
 		out.Floors.Add(x.Floor)
 		out.Advised.Add(x.advised.Best)
+		out.Applied.Add(x.Best)
 		out.Tuned.Add(tuned[i])
+	}
+	if !w.Borrows() {
+		out.Applied = out.Floors
 	}
 	limited := 0 < w.CPULimit && w.CPULimit <= w.Requests[schemas.CPU] // each bad minute is then at the limit
 	out.Capped = w.CappedMinutes(from, to) > calm*out.Days || limited && out.Today.UnderProvisionedMinutes > calm*out.Days

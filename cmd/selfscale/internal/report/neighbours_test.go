@@ -66,3 +66,10 @@ func TestAPolicySetsNothingForOtherWorkloads(t *testing.T) {
 		t.Errorf("the policy is\n%s", text)
 	}
 }
+
+func TestTheTotalForTuningKeepsTheMinimum(t *testing.T) {
+	w := write(t, idlePods(t, sizes, always("2,4Gi,3Gi,0")), deployment(`{name: app, resources: {limits: {cpu: "2", memory: 4Gi}}}`), hpaOn(12, onCPU))
+	if w.Applied.ReplicaHours != w.Today.ReplicaHours || w.Recommended.ReplicaHours != w.Today.ReplicaHours/4 {
+		t.Errorf("the figures are %+v; want all 12 pods with tuning: apply, and 3 as recommended", w.Outcomes)
+	}
+}

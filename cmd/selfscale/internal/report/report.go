@@ -129,6 +129,8 @@ type Outcomes struct {
 	Advised     Outcome `json:"advised"`
 	TunedHPA    Outcome `json:"tunedHPA"`
 	Recommended Outcome `json:"recommended"`
+	// Applied is with tuning: apply and nothing else. Advised may also have a lower minReplicas, which only people set.
+	Applied Outcome `json:"applied"`
 }
 
 // Outcome is what some days come to.
@@ -313,7 +315,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	}
 	out.saving, out.Days, out.AtLeast = s, s.Days, s.Capped
 	price := podPrice(w, o.Prices)
-	out.Outcomes = Outcomes{outcome(&s.Today, price), outcome(&s.Floors, price), outcome(&s.Advised, price), outcome(&s.Tuned, price), w.resized(&s.Recommended, size, o.Prices)}
+	out.Outcomes = Outcomes{outcome(&s.Today, price), outcome(&s.Floors, price), outcome(&s.Advised, price), outcome(&s.Tuned, price), w.resized(&s.Recommended, size, o.Prices), outcome(&s.Applied, price)}
 	if held := s.Advice.Withheld; held != "" {
 		out.Withheld = append(out.Withheld, withFlags.Replace(held))
 	}
@@ -357,7 +359,7 @@ func outcome(t *replay.Totals, price float64) Outcome {
 }
 
 func (o *Outcomes) add(x *Outcomes) {
-	for _, p := range [][2]*Outcome{{&o.Today, &x.Today}, {&o.SelfScaling, &x.SelfScaling}, {&o.Advised, &x.Advised}, {&o.TunedHPA, &x.TunedHPA}, {&o.Recommended, &x.Recommended}} {
+	for _, p := range [][2]*Outcome{{&o.Today, &x.Today}, {&o.SelfScaling, &x.SelfScaling}, {&o.Advised, &x.Advised}, {&o.TunedHPA, &x.TunedHPA}, {&o.Recommended, &x.Recommended}, {&o.Applied, &x.Applied}} {
 		p[0].BadMinutes += p[1].BadMinutes
 		p[0].ReplicaHours += p[1].ReplicaHours
 		p[0].PodStarts += p[1].PodStarts

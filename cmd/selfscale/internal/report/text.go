@@ -97,7 +97,7 @@ func (r *Report) conclusion() string {
 %s  With floors and --tuning apply for every workload: %s.
   With HPAs that are tuned each night, but no floors: %s.
 Pod starts: %d today, and %d if you follow the recommendations.`,
-		r.compared(&r.Total.Recommended), r.bargains(), r.compared(&r.Total.Advised), r.compared(&r.Total.TunedHPA), r.Total.Today.PodStarts, r.Total.Recommended.PodStarts)
+		r.compared(&r.Total.Recommended), r.bargains(), r.compared(&r.Total.Applied), r.compared(&r.Total.TunedHPA), r.Total.Today.PodStarts, r.Total.Recommended.PodStarts)
 }
 
 // compared compares an outcome with that of today, such as "82 % fewer bad minutes, and 3 %
@@ -195,7 +195,7 @@ func (r *Report) writeCSV(w io.Writer) error {
 		header = append(header, of+"_bad_minutes", of+"_replica_hours", of+"_cost")
 	}
 	lines := [][]string{append(header, "match_percent", "advice", "capacity_percent", "today_pod_starts", "advised_pod_starts", "size_advice", "size_saved_cores", "size_saved_gib", "size_saved_cost",
-		"recommended_bad_minutes", "recommended_replica_hours", "recommended_cost")}
+		"recommended_bad_minutes", "recommended_replica_hours", "recommended_cost", "applied_bad_minutes", "applied_replica_hours", "applied_cost")}
 	percent := func(p *int) string {
 		if p == nil {
 			return ""
@@ -234,7 +234,7 @@ func (r *Report) writeCSV(w io.Writer) error {
 		if !x.Advice.Skipped {
 			pods[1], pods[2] = strconv.Itoa(x.Today.PodStarts), strconv.Itoa(x.Advised.PodStarts)
 		}
-		lines = append(lines, slices.Concat(line, []string{percent(x.Match), x.Advice.Text}, pods, figures(&x.Recommended)))
+		lines = append(lines, slices.Concat(line, []string{percent(x.Match), x.Advice.Text}, pods, figures(&x.Recommended), figures(&x.Applied)))
 	}
 	return out.WriteAll(lines)
 }

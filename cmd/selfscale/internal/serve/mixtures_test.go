@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -75,10 +76,16 @@ func lively(seed int, w *sim.Workload) (period, string) {
 
 func TestClosedLoopWithMixtures(t *testing.T) {
 	var seeds []int
-	for seed := range max(*mixtures, 1000) {
-		if *only == "" && seed < *mixtures || slices.Contains(strings.Split(*only, ","), fmt.Sprint(seed)) {
-			seeds = append(seeds, seed)
-		}
+	for text := range strings.FieldsFuncSeq(*only, func(r rune) bool { return r == ',' }) {
+		seed, err := strconv.Atoi(text)
+		check(t, err)
+		seeds = append(seeds, seed)
+	}
+	for seed := 0; *only == "" && seed < *mixtures; seed++ {
+		seeds = append(seeds, seed)
+	}
+	if *only != "" && seeds == nil {
+		t.Fatalf("-seeds %q names no seed", *only)
 	}
 	tryMixtures(t, seeds, !*plain)
 }
