@@ -31,14 +31,21 @@ E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
+.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
 
 ##@ Everyday
 
-help: ## list the targets
-	@awk 'BEGIN {FS = ":.*## "} \
-		/^##@ / {printf "\n%s\n", substr($$0, 5)} \
-		/^[a-z0-9-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help: ## list the everyday targets
+	@$(call list,/^##@ The cluster/ {exit} /^##@ The gate/ {next} !/^(##@|test:|lint:|help|demo:|build:|install:|verify:)/ {next})
+	@printf '\nmake help-all lists the other targets, and the tier of each test.\n'
+
+help-all: ## list all targets, by the tier that runs them
+	@$(call list)
+
+# list prints the targets with their descriptions. Its argument are rules of awk that leave some out.
+define list
+awk 'BEGIN {FS = ":.*## "} $(1) /^##@ / {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+endef
 
 demo: ## show on recorded usage what self-scaling saves, into OUT=selfscale-demo
 	$(GO) run ./cmd/selfscale/demo --out $(OUT)
@@ -51,7 +58,8 @@ build: ## build all binaries into bin/, kubectl's plugin among them
 install: ## build the image and install it in the current kind or minikube cluster, or through REGISTRY; VALUES go to Helm
 	$(GO) -C charts/images run . -install $(if $(REGISTRY),-push '$(REGISTRY)') -- $(VALUES)
 
-verify: lint test test-race ## what must pass before a commit is shared
+verify: ## run the gate, which every change must pass
+	.ci/run
 
 ##@ The gate: .ci/run runs these for every change
 

@@ -12,9 +12,17 @@ jobs:
       - uses: actions/checkout@v5
       - run: .ci/release-notes "${GITHUB_REF_NAME#v}"
 
+  # Nothing is published before the gate and the cluster tier have passed on the tag.
+  tests:
+    strategy:
+      matrix: {command: [.ci/run, .ci/cluster]}
+    uses: ./.github/workflows/tier.yaml
+    with:
+      command: ${{ matrix.command }}
+
   # Each architecture is built on its own kind of machine, because emulation takes an hour.
   images:
-    needs: notes
+    needs: [notes, tests]
     strategy:
       matrix:
         include:
