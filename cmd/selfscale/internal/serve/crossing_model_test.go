@@ -34,7 +34,9 @@ const (
 	toRun     = 90 * time.Second  // for a change that needs a run
 	toReport  = 75 * time.Second  // for a status
 	toPromote = 150 * time.Second // for a promotion
-	toRecover = 75 * time.Second  // after a refusal, before all of the above
+	// By the manual, a run does not lower a floor that was set so recently. A pause or a mode ends it at once.
+	coolingDown = 10 * time.Minute
+	toRecover   = 75 * time.Second // after a refusal, before all of the above
 )
 
 type model struct {
@@ -381,7 +383,7 @@ func (m *model) updatePlanned(w *workloadModel) {
 	if m.hadRun(c.least.since, w.namespace) && (m.fairShare(w) == mostPods || byEvents == 0 && w.minReplicas >= least) {
 		c.owed = least
 	}
-	if !m.installed.readOnly && (m.hadRun(c.most.since, w.namespace) || most == 0 && had(toAct, c.most.since, m.calm, w.namespace)) {
+	if !m.installed.readOnly && (m.hadRun(c.most.since.Add(coolingDown), w.namespace) || most == 0 && had(toAct, c.most.since, m.calm, w.namespace)) {
 		c.allowed = most
 	}
 }
