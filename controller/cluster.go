@@ -186,8 +186,13 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 		s.Shortage, s.Budget = decision.Shortage, decision.BudgetWarning()
 		s.Cut = cmp.Or(sizing.Cut(decision.Clamps, decision.MinReplicas), sizing.Capped(decision.Message, decision.FloorAt(now)))
 	}
-	if c.Event != "" && c.Floor != nil && !c.Paused {
+	switch {
+	case c.Floor == nil:
+	case c.Event != "" && !c.Paused:
 		s.Asked, s.Message = c.Floor, fmt.Sprintf("the ScalingEvent %s has set the floor to %d; without it: %s", c.Event, *c.Floor, s.Message)
+	case s.Asked == nil || c.Mode != schemas.Auto: // its release is refused, or still to come
+		s.Asked = c.Floor
+		s.Message = fmt.Sprintf("the autoscaler still has a floor of %d; without it: %s", *c.Floor, s.Message)
 	}
 	return s
 }

@@ -264,6 +264,20 @@ func TestAFirstDecisionThatHasMissedModeAutoIsMadeAgain(t *testing.T) {
 	same(t, "runs", []string{"infer-mode-2026-03-16T120000Z"}, w.runs.ids())
 }
 
+func TestAFloorThatIsLeftOnItsAutoscalerIsInTheState(t *testing.T) {
+	for _, c := range []controller.Component{{Mode: schemas.Shadow}, {Mode: schemas.Off}, {Mode: schemas.Off, Paused: true}} {
+		w := newWorld(t)
+		c.ID = web("a")
+		c.Floor = floor(7)
+		w.cluster.components = []controller.Component{c}
+		w.decide(schemas.FloorRaised, 3, "a")
+		w.turn("store", "components")
+		if s := w.cluster.published[0]; s.Asked == nil || *s.Asked != 7 || !strings.Contains(s.Message, "still has a floor of 7") {
+			t.Errorf("in mode %s, the state does not have the floor of 7: %s", c.Mode, s.Message)
+		}
+	}
+}
+
 func TestWhatIsSwitchedOnWaitsWhileCyclesAreSuspended(t *testing.T) {
 	w := newWorld(t, func(c *controller.Config) { c.Plans = nil })
 	w.suspended["cycle"] = true
