@@ -31,7 +31,7 @@ E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
+.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
 
 ##@ Everyday
 
@@ -161,6 +161,9 @@ test-standalone: ## measure standalone with WORKLOADS=1000 on kwok, and with a t
 
 test-events: ## run ScalingEvents for 200 workloads on a real API server, with a ramp on kwok's nodes (about 25 minutes)
 	tools="$$($(GO) run ./test/cluster path):$$($(GO) run ./test/cluster path kube-scheduler):$$(dirname "$$($(GO) run ./test/cluster kwok)")" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 60m -tags gitops -v -run OfTwoHundred . -args -event-figures
+
+test-obstacles: ## compare the checks and statuses of events with the pods of 50 seeded clusters (about 7 minutes)
+	tools="$$($(GO) run ./test/cluster path):$$($(GO) run ./test/cluster path kube-scheduler):$$(dirname "$$($(GO) run ./test/cluster kwok)")" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 60m -tags gitops -v -run InSeededClusters . -args -seeds 50 -first-seed '$(or $(SEED),0)'
 
 test-life: ## run the closed loop with all kinds of pods, and with rollouts, outages and incidents (about 10 minutes)
 	$(MAKE) test-closed-loop LOOP='-long -life .'

@@ -35,6 +35,7 @@ type eventFleet struct {
 	t            *testing.T
 	label, store string
 	address      string
+	watched      string // the namespaces
 	kill         func()
 	specs        map[string]string // of the HPAs before any event
 }
@@ -44,7 +45,7 @@ const home = "installed"
 func newEventFleet(t *testing.T, label string) *eventFleet {
 	_ = do("", "kubectl", "create", "namespace", home) // an earlier test may have done so
 	check(t, do(string(v1alpha1.EventCRD), "kubectl", "apply", "--server-side", "--filename=-"))
-	f := &eventFleet{t: t, label: label, store: filepath.Join(folder, "store-"+label), address: "127.0.0.1:" + freePort(), kill: func() {}}
+	f := &eventFleet{t: t, label: label, store: filepath.Join(folder, "store-"+label), address: "127.0.0.1:" + freePort(), watched: "policy,none", kill: func() {}}
 	t.Cleanup(func() {
 		f.kill()
 		for _, namespace := range []string{home, "policy", "none"} {
@@ -130,7 +131,7 @@ func (f *eventFleet) restored() {
 
 // serve starts the installation, which kill then ends with SIGKILL.
 func (f *eventFleet) serve() {
-	f.kill = daemon(programs()+"/selfscale", "serve", "--data="+f.store, "--listen="+f.address, "--namespace="+home, "--watch-namespaces=policy,none",
+	f.kill = daemon(programs()+"/selfscale", "serve", "--data="+f.store, "--listen="+f.address, "--namespace="+home, "--watch-namespaces="+f.watched,
 		"--price-core-hour=0.04", "--price-gib-hour=0.005", "--price-currency=EUR")
 	check(f.t, eventually(func() error { _, err := f.ask("event", "list"); return err }))
 }

@@ -38,7 +38,8 @@ func simulateCluster(t *testing.T) {
 	kubeconfig := "--kubeconfig=" + os.Getenv("KUBECONFIG")
 	t.Cleanup(daemon("kwok", kubeconfig, "--config="+file("kwok.yaml", stages.String()), "--manage-all-nodes", "--cidr=10.250.0.0/16"))
 	t.Cleanup(daemon("kube-scheduler", kubeconfig, "--secure-port=0", "--leader-elect=false"))
-	t.Cleanup(daemon("kube-controller-manager", kubeconfig, "--secure-port=0", "--leader-elect=false", "--kube-api-qps=100", "--controllers=deployment,replicaset,horizontalpodautoscaling,resourcequota"))
+	t.Cleanup(daemon("kube-controller-manager", kubeconfig, "--secure-port=0", "--leader-elect=false", "--kube-api-qps=100",
+		"--controllers=deployment,replicaset,statefulset,horizontalpodautoscaling,resourcequota,persistentvolume-binder,ephemeral-volume"))
 }
 
 func addNodes(from, to int) error {
