@@ -190,9 +190,9 @@ func TestEventsWithTheBuiltProgram(t *testing.T) {
 	check(t, do("", "kubectl", "scale", "--namespace=policy", "--replicas=4", "deployment/a", "deployment/b")) // as their HPAs would
 	held := f.event("hold", "--all-namespaces", "--selector=fleet=quick", "--times=3", "--name=failover")
 	check(t, is(held.Status.Total.Blocked, 2))
-	f.reaches("a:6 b:5 c:2 d:6")
+	f.reaches("a:12 b:5 c:2 d:6")
 
-	check(t, do("", "kubectl", "scale", "--namespace=policy", "--replicas=6", "deployment/a"))
+	check(t, do("", "kubectl", "scale", "--namespace=policy", "--replicas=12", "deployment/a"))
 	f.kill()
 	must(run("", "kubectl", "delete", "scalingevent/failover", "--namespace="+home))
 	f.serve()
