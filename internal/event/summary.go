@@ -2,6 +2,7 @@ package event
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -154,7 +155,10 @@ func Restrict(e schemas.ScalingEvent, visible func(namespace string) bool) (sche
 	e.Status.Warnings = visibleWarnings(&e, visible)
 	e.Spec.Namespaces = slices.DeleteFunc(slices.Clone(e.Spec.Namespaces), func(name string) bool { return !visible(name) })
 	e.Status.Workloads = slices.DeleteFunc(slices.Clone(e.Status.Workloads), func(w schemas.EventWorkload) bool { return !visible(w.Namespace) })
-	if len(e.Status.Workloads) < all && e.Status.Phase != schemas.EventInvalid {
+	switch {
+	case e.Status.Phase == schemas.EventInvalid && !visible(e.Namespace): // the cause may quote any part of the spec
+		e.Status = Invalid(&e, errors.New("its spec is not valid, and those who may see its namespace can read why"), e.Created)
+	case e.Status.Phase != schemas.EventInvalid && len(e.Status.Workloads) < all:
 		observed := e.Status.Verdict != ""
 		Summarize(&spec, &e.Status, e.Created)
 		if !observed { // a status of release 0.3.0 must stay recognizable

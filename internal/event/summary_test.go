@@ -2,6 +2,7 @@ package event_test
 
 import (
 	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -58,5 +59,15 @@ func TestAStartIsNeverLateForAClockChange(t *testing.T) {
 		if got.Format("15:04") != want {
 			t.Errorf("%s in Madrid is %s, want %s UTC", start, got, want)
 		}
+	}
+}
+
+func TestARestrictedEventThatIsInvalidTellsNothingOfOtherNamespaces(t *testing.T) {
+	e := failover()
+	e.Status = plan(&e, []event.Workload{workload("shop", 5)}, noon)
+	e.Status = event.Invalid(&e, errors.New("this installation does not watch the namespace bank"), noon)
+	seen, _ := event.Restrict(e, func(namespace string) bool { return namespace == "shop" })
+	if text, err := json.Marshal(seen); err != nil || strings.Contains(string(text), "bank") {
+		t.Errorf("the team of shop sees %s, %v", text, err)
 	}
 }
