@@ -152,7 +152,7 @@ func DeleteEvent(ctx context.Context, o cli.EventOptions, c cli.Console) error {
 		if done, err := cli.WriteAnswer(c.Out, o.Output, map[string]string{"deleted": o.Name}); done {
 			return err
 		}
-		_, err = fmt.Fprintf(c.Out, "Deleted the event %s. Its floors end within seconds.\n", o.Name)
+		_, err = fmt.Fprintf(c.Out, "Deleted the event %s. The controller now removes its floors, which MINPODS of kubectl get hpa shows.\n", o.Name)
 		return err
 	})
 }
