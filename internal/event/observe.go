@@ -27,8 +27,10 @@ func observe(e *schemas.ScalingEvent, w *Workload, x *schemas.EventWorkload, now
 	if w.Fixed {
 		has = w.Replicas
 	}
-	x.Held = begun && has >= x.Floor
-	if w.Refusal != "" && !x.Held {
+	written := begun && has >= x.Floor
+	// A limit can leave a floor below the pods that the event is to keep.
+	x.Held = written && (has >= x.Before || !e.Spec.Keep && e.Spec.TimesCurrent == 0)
+	if w.Refusal != "" && !written {
 		block(x, WriteRefused, w.Refusal, "")
 	}
 	patience := scheduling

@@ -97,7 +97,7 @@ func (p Planner) planAll(e *schemas.ScalingEvent, workloads []Workload, now time
 		w := &workloads[i]
 		last := begun[w.ID]
 		out[i] = measure(e, w, last, forecasts[w.ID], now)
-		ask(&e.Spec, &out[i])
+		ask(&e.Spec, &out[i], last.Floor)
 		limit(&e.Spec, w, &out[i], &last)
 		granted[i] = last.Floor
 	}
@@ -138,8 +138,8 @@ func measure(e *schemas.ScalingEvent, w *Workload, begun schemas.EventWorkload, 
 	return x
 }
 
-// ask sets the floor that the event asks for.
-func ask(spec *schemas.EventSpec, x *schemas.EventWorkload) {
+// ask sets the floor that the event asks for. If that is unknown, the one that its ramp was granted stays.
+func ask(spec *schemas.EventSpec, x *schemas.EventWorkload, granted int32) {
 	switch {
 	case spec.Keep:
 		x.Floor = x.Before
@@ -150,6 +150,7 @@ func ask(spec *schemas.EventSpec, x *schemas.EventWorkload) {
 	case x.Usual != nil:
 		x.Floor = sizing.Ceil(spec.Times*x.Usual.Pods, 1)
 	default:
+		x.Floor = granted
 		block(x, NoForecast, "It has no forecast to multiply. The command explain says why. Events with timesCurrent or replicas need none.", "")
 	}
 	x.Asked = max(x.Floor, x.Before)

@@ -11,11 +11,14 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apivalidation "k8s.io/apimachinery/pkg/api/validation"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 	"github.com/self-scaling/self-scaling/controller/cluster/catalog"
+	"github.com/self-scaling/self-scaling/controller/internal/eventcluster"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -378,6 +381,48 @@ func TestAServerErrorInOneNamespaceStopsNoEventElsewhere(t *testing.T) {
 		}
 		if got, err := w.turn(NewRunner(w.options), 0); got != 8 {
 			t.Errorf("without the %s of another namespace, minReplicas is %d, want 8: %v", broken, got, err)
+		}
+	}
+}
+
+func TestAnEditThatSelectsNothingDropsNoFloor(t *testing.T) {
+	for edit, warning := range map[string]string{`"selector":{"matchLabels":{"tier":"wbe"}}`: "matches no workload", `"namespaces":["shpo"]`: "shpo"} {
+		w := newWorld(t, workload("web", auto, ""))
+		change := func(fields string) []string {
+			_, err := w.client.Dynamic.Resource(resource).Namespace("home").Patch(t.Context(), "sale", types.MergePatchType, []byte(`{"spec":{`+fields+`}}`), metav1.PatchOptions{})
+			check(t, err)
+			w.at(w.clock.Since(noon) + time.Minute)
+			return eventcluster.Decode(w.server.Get("scalingevents", "home", "sale")).Status.Warnings
+		}
+		w.createAtHome("sale", "selector: {matchLabels: {tier: web}}, namespaces: [shop], duration: 1h, replicas: 8")
+		w.has(0, 8)
+		if got := change(edit + `,"duration":"3h"`); !strings.Contains(fmt.Sprint(got), warning) {
+			t.Errorf("after %s, the warnings are %q, want one with %q", edit, got, warning)
+		}
+		w.has(2*time.Hour, 8)
+		if got := change(`"selector":{"matchLabels":{"tier":"web"}},"namespaces":["shop"]`); len(got) > 0 {
+			t.Errorf("after the correction, the warnings are %q", got)
+		}
+		w.has(3*time.Hour, 2)
+	}
+}
+
+func TestAnEditToAForecastThatIsMissingDropsNoFloor(t *testing.T) {
+	w := newWorld(t, workload("web", auto, ""))
+	w.create("sale", "duration: 3h, replicas: 8")
+	w.has(0, 8)
+	w.patch(resource, "sale", `{"spec":{"replicas":null,"times":3}}`)
+	w.has(time.Minute, 8)
+	w.wantObstacle("sale", "NoForecast", "no forecast")
+}
+
+func TestAFloorBelowThePodsOfAHoldIsNotHeld(t *testing.T) {
+	for _, amount := range []string{"keep: true", "timesCurrent: 2"} {
+		w := newWorld(t, workload("web", auto+", maxReplicas: 3", ""))
+		w.create("hold", "duration: 1h, "+amount)
+		w.has(0, 3)
+		if s := w.status("hold"); s.Total.Held != 0 {
+			t.Errorf("with %s, a floor of 3 counts as holding 4 pods", amount)
 		}
 	}
 }

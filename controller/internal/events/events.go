@@ -94,6 +94,8 @@ type accepted struct {
 	object *event.Object
 	// ignored says why the spec of the object is not the one that is carried out. It is otherwise nil.
 	ignored error
+	// misses says why the selector and the namespaces of the object are not those that count. It is otherwise nil.
+	misses error
 }
 
 // accept returns an event with its spec or, if that is not valid and the event has begun, with its last valid one.
@@ -129,10 +131,34 @@ func (in *installation) stillWatched(names []string) []string {
 
 // warnings says if the spec of the object is ignored.
 func (a *accepted) warnings() []string {
-	if a.ignored == nil {
-		return nil
+	switch {
+	case a.ignored != nil:
+		return []string{fmt.Sprintf("The event keeps its last valid plan, because its spec is not valid: %.400s.", a.ignored.Error())}
+	case a.misses != nil:
+		return []string{fmt.Sprintf("The event keeps its last selector and namespaces, because %.400s.", a.misses.Error())}
 	}
-	return []string{fmt.Sprintf("The event keeps its last valid plan, because its spec is not valid: %.400s.", a.ignored.Error())}
+	return nil
+}
+
+// keepSelection gives an event that has begun its last selector and namespaces if a check would refuse the new ones.
+// That is usually a typo, which must not drop the floors. The rest of the edit counts.
+func (in *installation) keepSelection(f *fleet, a *accepted) {
+	last := a.Status.Accepted
+	if last == nil || a.ignored != nil || len(event.Planned(&a.ScalingEvent)) == 0 {
+		return
+	}
+	e := a.ScalingEvent
+	e.Spec.Selector = last.Selector
+	e.Spec.Namespaces = in.stillWatched(last.Namespaces)
+	was, err := in.validate(&e)
+	if err != nil {
+		return
+	}
+	a.misses = f.checkChange(was, a.selection)
+	if a.misses != nil {
+		a.Spec = e.Spec
+		a.selection = was
+	}
 }
 
 func running(s *schemas.EventStatus) bool {

@@ -2,6 +2,7 @@ package events
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -164,6 +165,25 @@ func (f *fleet) checkNamespace(name string) error {
 	}
 	if !slices.ContainsFunc(f.workloads, func(w event.Workload) bool { return w.ID.Namespace == name }) {
 		return schemas.Errorf(schemas.CodeInvalidConfig, "the namespace %s does not exist, or has no workload that self-scaling knows; check its spelling", name)
+	}
+	return nil
+}
+
+// checkChange returns an error if a selection has got a namespace without workloads, or has become an empty one.
+func (f *fleet) checkChange(was, is *selection) error {
+	if was.selector.String() == is.selector.String() && slices.Equal(was.namespaces, is.namespaces) {
+		return nil
+	}
+	for _, name := range is.namespaces {
+		if err := f.checkNamespace(name); err != nil && !slices.Contains(was.namespaces, name) {
+			return err
+		}
+	}
+	matches := func(w event.Workload) bool {
+		return is.includes(w.ID.Namespace) && is.selector.Matches(labels.Set(w.Labels))
+	}
+	if !slices.ContainsFunc(f.workloads, matches) {
+		return errors.New("the edited selector matches no workload; to end the event, delete it")
 	}
 	return nil
 }

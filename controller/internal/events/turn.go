@@ -41,6 +41,7 @@ func (t *turn) run(ctx context.Context) {
 	t.forgetLost()
 	refusals := map[*accepted]map[schemas.ComponentID]string{}
 	for _, a := range t.open {
+		t.keepSelection(t.fleet, a)
 		refusals[a] = lastRefusals(a)
 		t.store(ctx, a, refusals[a])
 	}

@@ -105,7 +105,7 @@ func outstanding(s *schemas.EventStatus) int32 {
 	for i := range s.Workloads {
 		w := &s.Workloads[i]
 		refused := slices.ContainsFunc(w.Obstacles, func(o schemas.EventObstacle) bool { return o.Reason == "WriteRefused" })
-		if w.Floor > 0 && !w.Held && !refused {
+		if w.Floor > w.MinReplicas && !w.Held && !refused {
 			n++
 		}
 	}
