@@ -34,7 +34,8 @@ const (
 	toRun     = 90 * time.Second  // for a change that needs a run
 	toReport  = 75 * time.Second  // for a status
 	toPromote = 150 * time.Second // for a promotion
-	// By the manual, a run does not lower a floor that was set so recently. A pause or a mode ends it at once.
+	// By the manual, a run does not lower a floor that was set so recently. A pause or a mode ends it at once, but
+	// the store remembers it, so it returns with a resume in that time, as it does to an HPA that was replaced.
 	coolingDown = 10 * time.Minute
 	toRecover   = 75 * time.Second // after a refusal, before all of the above
 )
@@ -111,6 +112,7 @@ type workloadModel struct {
 	promoted  bool
 	trial     lasting[bool]
 	planned   claim // the floor of runs
+	decided   claim // the same, whether or not it may be written
 	situation lasting[string]
 	// settings are what its share of a ceiling depends on.
 	settings lasting[string]
@@ -368,7 +370,11 @@ func (m *model) updateEvent(e *eventModel, w *workloadModel, c *eventClaim) {
 
 func (m *model) updatePlanned(w *workloadModel) {
 	needed, c := max(usualPods, w.announced), &w.planned
-	least, most := min(needed, w.own+m.fairShare(w)), needed
+	w.decided.ask(needed, needed)
+	if m.hadRun(w.decided.most.since.Add(coolingDown), w.namespace) {
+		w.decided.allowed = needed
+	}
+	least, most := min(needed, w.own+m.fairShare(w)), w.decided.allowed
 	sure, possible := m.modes(w)
 	if !m.open(w) || sure != schemas.Auto {
 		least = 0
@@ -383,7 +389,7 @@ func (m *model) updatePlanned(w *workloadModel) {
 	if m.hadRun(c.least.since, w.namespace) && (m.fairShare(w) == mostPods || byEvents == 0 && w.minReplicas >= least) {
 		c.owed = least
 	}
-	if !m.installed.readOnly && (m.hadRun(c.most.since.Add(coolingDown), w.namespace) || most == 0 && had(toAct, c.most.since, m.calm, w.namespace)) {
+	if !m.installed.readOnly && (m.hadRun(c.most.since, w.namespace) || most == 0 && had(toAct, c.most.since, m.calm, w.namespace)) {
 		c.allowed = most
 	}
 }
