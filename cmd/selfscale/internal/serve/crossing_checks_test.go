@@ -127,6 +127,9 @@ func (x *crossing) checkPolicy(w *workloadModel) {
 		x.fail("policy: %s has a minReplicas of %d over its own %d, and the status %s", w, w.minReplicas, w.own, asJSON(c))
 	case x.fairShare(w) == mostPods && w.planned.owed == w.planned.most.value && w.planned.owed > 0 && floorsReady.Status != "True":
 		x.fail("condition: %s has its floor, and the condition %s", w, asJSON(floorsReady))
+	case !had(toReport+2*time.Minute, w.situation.since, x.informed, w.namespace):
+		// A floor that is missing without a known cause is reported after two minutes, because a run writes its
+		// floors before it publishes its decisions.
 	case mode == schemas.Auto && !w.hpaPaused && x.fairShare(w) == mostPods && w.minReplicas < usualPods && floorsReady.Status == "True":
 		x.fail("condition: %s has a minReplicas of %d, and the condition %s", w, w.minReplicas, asJSON(floorsReady))
 	}
