@@ -426,3 +426,17 @@ func TestAFloorBelowThePodsOfAHoldIsNotHeld(t *testing.T) {
 		}
 	}
 }
+
+func TestAHoldRemembersThePodsOfAPausedWorkloadWhoseAutoscalerIsReplaced(t *testing.T) {
+	w := newWorld(t, workload("web", auto, ""))
+	w.scale("web", 9)
+	w.create("outage", "duration: 1h, keep: true")
+	w.has(0, 9)
+	check(t, w.client.PauseAll(t.Context(), true))
+	w.has(time.Minute, 2)
+	w.server.Delete("horizontalpodautoscalers", "shop", "web")
+	w.has(2 * time.Minute)
+	w.server.Load("helm", workload("web", auto, ""))
+	check(t, w.client.PauseAll(t.Context(), false))
+	w.has(3*time.Minute, 9)
+}

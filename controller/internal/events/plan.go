@@ -88,7 +88,7 @@ func (f *fleet) missing(x *schemas.EventWorkload) *schemas.EventObstacle {
 	case f.find(x.ID()) != nil:
 	case refusal != nil:
 		return &schemas.EventObstacle{Reason: event.Unreadable, Message: "It cannot be read now, so its floor stays as it is: " + refusal.Error()}
-	case !x.Since.IsZero() && x.Floor > 0:
+	case !x.Since.IsZero(): // also without a floor, as in a pause, because its pods were counted
 		return &schemas.EventObstacle{Reason: event.NoAutoscaler, Message: "The workload or its autoscaler is gone. The floor returns as soon as both exist again."}
 	}
 	return nil
