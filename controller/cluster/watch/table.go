@@ -120,9 +120,9 @@ func (t *table[T]) follow(ctx context.Context, tell func(error)) {
 	t.setRefusal(nil)
 	reflector := cache.NewReflectorWithOptions(&cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, opts metav1.ListOptions) (runtime.Object, error) {
-			if opts.ResourceVersion == "0" { // this allows an outdated list from the server's cache
-				opts.ResourceVersion = ""
-			}
+			// Any version allows an outdated list. With that of an expired watch, the server would return the objects
+			// of that time again and again, until etcd forgets them.
+			opts.ResourceVersion = ""
 			list, err := t.list(ctx, opts)
 			if t.optional && apierrors.IsNotFound(err) {
 				// The list has no resourceVersion, so a later watch begins with the objects
