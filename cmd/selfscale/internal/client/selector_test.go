@@ -75,7 +75,7 @@ func TestOneRefusedChangeStopsNoOther(t *testing.T) {
 func TestASelectorPausesEachServiceOnce(t *testing.T) {
 	server, changes := listing(t, labelledComponents, "")
 	err := client.Pause(t.Context(), cli.PauseOptions{ServerOptions: server, Selector: "tier", Paused: true}, cli.Console{Out: new(strings.Builder)})
-	if got := changes(); err != nil || len(got) != 2 || !strings.Contains(got[0], "bank") || !strings.Contains(got[1], "shop") {
+	if got := slices.Sorted(slices.Values(changes())); err != nil || len(got) != 2 || !strings.Contains(got[0], "bank") || !strings.Contains(got[1], "shop") {
 		t.Errorf("the changes are %v (%v)", got, err)
 	}
 }
