@@ -8,8 +8,14 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// storeGrace is how long a new controller leaves the policies' status as it is while it cannot read the store.
+// storeGrace is how long a new controller leaves what the policies say about floors while it cannot read the store.
 const storeGrace = 5 * time.Minute
+
+// validator is a [Cluster] in which deployments wait for the status of their policies.
+type validator interface {
+	// PublishValidity is [Cluster.Publish] for only whether each policy is valid.
+	PublishValidity(ctx context.Context) (int, error)
+}
 
 // components is the turn that discovers components and publishes their state. It returns the time of
 // the next change of a floor.
@@ -81,7 +87,7 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 	// Before the store is read, the decisions are unknown. For some minutes, the published states are
 	// then better than new ones.
 	if !f.known && now.Sub(c.firstLook) < storeGrace {
-		return next, nil
+		return next, c.publishValidity(ctx)
 	}
 	if f.known {
 		c.tell(before, after)
@@ -101,6 +107,16 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		return next, fmt.Errorf("publish: %w", err)
 	}
 	return next, nil
+}
+
+func (c *Controller) publishValidity(ctx context.Context) error {
+	cluster, ok := c.config.Cluster.(validator)
+	if !ok {
+		return nil
+	}
+	written, err := cluster.PublishValidity(ctx)
+	c.metrics.published(written)
+	return err
 }
 
 // earlier returns the earlier one of a time and of the first move after now. Zero is no time.

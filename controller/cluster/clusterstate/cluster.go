@@ -311,7 +311,12 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 	var updates []update
 	now := cl.opts.Clock.Now()
 	for key, p := range policies {
-		if p.UID == "" || set.Unread(p.Namespace) != nil {
+		if p.UID == "" {
+			continue
+		}
+		if cause := set.Unread(p.Namespace); cause != nil {
+			status := unreadable(p, cause, now)
+			updates = append(updates, update{p, status, differs(&p.Status, &status)})
 			continue
 		}
 		status := Status(p, of[key], now)
@@ -327,11 +332,33 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 			updates = append(updates, update{p, status, differs(&p.Status, &status)})
 		}
 	}
+	written, err := cl.write(ctx, set, updates)
+	return written, errors.Join(ensured, err)
+}
+
+// PublishValidity writes whether each policy is valid, and leaves what its status says about floors.
+func (cl *Cluster) PublishValidity(ctx context.Context) (int, error) {
+	set := cl.discovered()
+	if set == nil {
+		return 0, nil
+	}
+	var updates []update
+	for _, p := range set.All {
+		if len(p.Status.Conditions) > 0 { // nobody waits for a policy without a status
+			updates = append(updates, update{p, validated(p, cl.opts.Clock.Now()), true})
+		}
+	}
+	return cl.write(ctx, set, updates)
+}
+
+// write writes the most urgent statuses, and returns the number of policies that it has changed.
+func (cl *Cluster) write(ctx context.Context, set *workloads.Set, updates []update) (int, error) {
 	slices.SortFunc(updates, func(a, b update) int {
 		return cmp.Or(-compareBool(a.important, b.important), forecastOf(a.policy).Compare(forecastOf(b.policy)),
 			cmp.Compare(a.policy.Namespace, b.policy.Namespace), cmp.Compare(a.policy.Name, b.policy.Name))
 	})
-	written, errs, failures := 0, []error{ensured}, map[string]int{}
+	var errs []error
+	written, failures := 0, map[string]int{}
 	for _, u := range updates {
 		if failures[u.policy.Namespace] >= maxErrors {
 			continue
@@ -352,10 +379,12 @@ func (cl *Cluster) Publish(ctx context.Context, states []controller.State) (int,
 			written++
 		}
 		if err != nil {
-			errs = append(errs, err)
 			failures[u.policy.Namespace]++
 		}
-		if ctx.Err() != nil || schemas.CodeOf(err) == schemas.CodeUnavailable && len(errs) > maxErrors {
+		if err != nil && set.Unread(u.policy.Namespace) == nil { // it may be deleted, with our Role
+			errs = append(errs, err)
+		}
+		if ctx.Err() != nil || schemas.CodeOf(err) == schemas.CodeUnavailable && len(errs) >= maxErrors {
 			break
 		}
 	}

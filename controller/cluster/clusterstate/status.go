@@ -25,8 +25,9 @@ const (
 	reasonReadOnly     = "ReadOnly"        // mode Auto is set in a read-only installation
 	reasonNoConflict   = "NoConflict"
 	reasonPaused       = "Paused"
-	reasonOverridden   = "Overridden" // another policy of the service counts
-	reasonContested    = "Contested"  // the target or the window is given up
+	reasonOverridden   = "Overridden"          // another policy of the service counts
+	reasonUnreadable   = "NamespaceUnreadable" // the workloads or autoscalers cannot be listed
+	reasonContested    = "Contested"           // the target or the window is given up
 )
 
 // Status returns the status of a policy from the states of the service's components,
@@ -102,6 +103,32 @@ func note(p *v1alpha1.ScalingPolicy, states []controller.State) string {
 		return ""
 	}
 	return "Auto for " + strings.Join(auto, ", ")
+}
+
+// validated returns the present status of a policy with a new condition Ready. Up to release 0.3.0, that
+// condition said what FloorsReady says.
+func validated(p *v1alpha1.ScalingPolicy, now time.Time) v1alpha1.ScalingPolicyStatus {
+	s := p.Status
+	s.ObservedGeneration = 0
+	s.Conditions = slices.Clone(s.Conditions)
+	old := meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionReady)
+	if old != nil && meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionFloorsReady) == nil {
+		floors := *old
+		floors.Type = v1alpha1.ConditionFloorsReady
+		s.Conditions = append(s.Conditions, floors)
+	}
+	setConditions(&s, p, now, ready(p))
+	return s
+}
+
+// unreadable returns the status of a policy whose workloads are unknown. It keeps what was last known of them.
+func unreadable(p *v1alpha1.ScalingPolicy, cause error, now time.Time) v1alpha1.ScalingPolicyStatus {
+	s := validated(p, now)
+	setConditions(&s, p, now, metav1.Condition{
+		Type: v1alpha1.ConditionFloorsReady, Status: metav1.ConditionFalse, Reason: reasonUnreadable,
+		Message: "no floor is renewed, and the rest of this status is outdated, because self-scaling cannot read this namespace: " + cause.Error(),
+	})
+	return s
 }
 
 // overridden returns the status of a policy that has no effect, because another one counts.
