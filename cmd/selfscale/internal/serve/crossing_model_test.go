@@ -144,7 +144,8 @@ type eventClaim struct {
 	// The controller has counted the current pods at a time at which there were from fewest to highest.
 	fewest, highest int
 	counted         bool
-	repeated        bool // another multiple was running, which it must not compound
+	unknown         time.Time // when it last had no HPA
+	repeated        bool      // another multiple was running, which it must not compound
 }
 
 // refusalModel refuses the reads or the writes of a resource, in one namespace or in all.
@@ -318,7 +319,10 @@ func (m *model) count(e *eventModel, w *workloadModel, c *eventClaim) {
 	for _, other := range m.events {
 		c.repeated = c.repeated || other != e && other.times > 1 && other.claims[w] != nil && other.claims[w].allowed > 0
 	}
-	c.counted = had(crossingTick, e.start, m.calm, w.namespace, e.namespace)
+	if !w.hasHPA { // its pods lack the usual labels, so it is unknown, and joins the hold with the pods that it has later
+		c.unknown = time.Now()
+	}
+	c.counted = had(crossingTick, e.start, m.calm, w.namespace, e.namespace) && time.Since(c.unknown) >= toAct
 }
 
 // floors returns the bounds of the floor that an event asks for now.
