@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -16,12 +17,15 @@ import (
 // restorePatience is how long a pause waits after the last autoscaler was restored.
 var restorePatience = 30 * time.Second
 
+// briefLook limits a look at the autoscalers that a command can do without.
+const briefLook = 5 * time.Second
+
 // restoration observes what a pause does to the autoscalers of some services or, without any, of all.
 type restoration struct {
 	api      *client.Client
 	services map[service]bool
 	// seen are the autoscalers that have had our settings at any look.
-	seen map[string]bool
+	seen map[string]wire.Override
 }
 
 // restored is what a pause was seen to do.
@@ -33,11 +37,11 @@ type restored struct {
 
 // observeRestoration takes the look before a pause, which must not wait long for that.
 func observeRestoration(ctx context.Context, api *client.Client, services ...service) *restoration {
-	r := &restoration{api: api, services: map[service]bool{}, seen: map[string]bool{}}
+	r := &restoration{api: api, services: map[service]bool{}, seen: map[string]wire.Override{}}
 	for _, s := range services {
 		r.services[s] = true
 	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, briefLook)
 	defer cancel()
 	_, _ = r.look(ctx) // the next look reports a lasting error
 	return r
@@ -51,13 +55,33 @@ func (r *restoration) look(ctx context.Context) (*restored, error) {
 	out := &restored{Remaining: all.Items, Unread: all.Unread}
 	if len(r.services) > 0 {
 		out.Remaining = slices.DeleteFunc(out.Remaining, func(o wire.Override) bool { return !r.services[service{o.Namespace, o.Service}] })
-		out.Unread = nil // the server pauses no service that it cannot read
+		out.Unread = slices.DeleteFunc(out.Unread, func(namespace string) bool { return !r.hasServiceIn(namespace) })
 	}
 	for _, o := range out.Remaining {
-		r.seen[o.Namespace+"/"+o.Autoscaler] = true
+		r.seen[o.Namespace+"/"+o.Autoscaler] = o
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.seen)) {
+		if slices.Contains(out.Unread, r.seen[name].Namespace) { // out of sight is not restored
+			out.Remaining = append(out.Remaining, r.seen[name])
+		}
 	}
 	out.Restored = len(r.seen) - len(out.Remaining)
 	return out, nil
+}
+
+func (r *restoration) hasServiceIn(namespace string) bool {
+	for s := range r.services {
+		if s.namespace == namespace {
+			return true
+		}
+	}
+	return false
+}
+
+// complete reports whether a pause has done its work. The namespace of a paused service exists, whereas any other
+// unread one may be deleted.
+func (r *restoration) complete(state *restored) bool {
+	return len(state.Remaining) == 0 && (len(r.services) == 0 || len(state.Unread) == 0)
 }
 
 // wait returns when all autoscalers are restored, or with an error when nothing more happens. The result is nil
@@ -69,7 +93,7 @@ func (r *restoration) wait(ctx context.Context) (*restored, error) {
 		switch {
 		case schemas.CodeOf(err) == schemas.CodeNotFound: // an earlier release, or the demonstration
 			return nil, nil
-		case err == nil && len(state.Remaining) == 0:
+		case err == nil && r.complete(state):
 			return state, nil
 		case err == nil && state.Restored > best:
 			best = state.Restored
@@ -86,6 +110,9 @@ func (r *restoration) wait(ctx context.Context) (*restored, error) {
 }
 
 func unfinished(state *restored, err error) error {
+	if err == nil && len(state.Remaining) == 0 {
+		err = schemas.Errorf(schemas.CodeUnavailable, "the installation may not read those in %s", strings.Join(state.Unread, ", "))
+	}
 	if err != nil {
 		return fmt.Errorf("the pause is set, but it is not known whether the autoscalers are restored: %w", err)
 	}

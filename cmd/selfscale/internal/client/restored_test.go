@@ -27,10 +27,18 @@ func TestAPauseReportsWhatWasRestored(t *testing.T) {
 		{"--all", wire.Overrides{Items: []wire.Override{mail}}, []string{"restored: 1, remaining: 1", "ScaledObject/mail in prod"}, true},
 		{"--all -o json", wire.Overrides{Items: []wire.Override{mail}}, []string{`"paused": true`, `"restored": 1`}, true},
 		{"prod/shop", wire.Overrides{Items: []wire.Override{mail}}, []string{"restored: 1, remaining: 0"}, false},
+		{"prod/shop", wire.Overrides{Unread: []string{"gone"}}, []string{"restored: 1, remaining: 0"}, false},
+		{"prod/shop", wire.Overrides{Unread: []string{"prod"}}, []string{"restored: 0, remaining: 1", "in prod were not checked"}, true},
+		{"test/shop", wire.Overrides{Unread: []string{"test"}}, []string{"restored: 0", "not known whether"}, true},
+		{"--all", wire.Overrides{Unread: []string{"prod"}}, []string{"restored: 0, remaining: 2"}, true},
+		{"--selector team=a", wire.Overrides{Unread: []string{"gone"}}, []string{"restored: 1, remaining: 0", "selects nothing in gone"}, false},
 	} {
 		now := wire.Overrides{Items: []wire.Override{web, mail}}
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			var answer any = now
+			if strings.HasSuffix(r.URL.Path, "/components") {
+				answer = map[string]any{"items": []wire.Component{{ID: wire.ComponentID{Namespace: "prod", Service: "shop", Component: "web"}, Labels: map[string]string{"team": "a"}}}}
+			}
 			if r.Method == http.MethodPut {
 				now = tt.after
 				answer = wire.Pause{Paused: true}

@@ -59,6 +59,20 @@ func (c *Connection) selected(ctx context.Context, namespace, text string) ([]wi
 	return distinct(matches), nil
 }
 
+// warnOfUnread names the namespaces whose workloads a selector cannot reach. A server that does not tell is no error.
+func (c *Connection) warnOfUnread(ctx context.Context, namespace string, log io.Writer) {
+	ctx, cancel := context.WithTimeout(ctx, briefLook)
+	defer cancel()
+	all, err := c.Overrides(ctx)
+	if err != nil {
+		return
+	}
+	unread := slices.DeleteFunc(all.Unread, func(name string) bool { return namespace != "" && name != namespace })
+	if len(unread) > 0 {
+		fmt.Fprintf(log, "Warning: this command selects nothing in %s, because the namespace is deleted or the installation may not read it.\n", strings.Join(unread, ", "))
+	}
+}
+
 func serviceID(id wire.ComponentID) wire.ComponentID {
 	id.Component = ""
 	return id
@@ -169,6 +183,7 @@ func changeEach(ctx context.Context, c cli.Console, form string, ids []wire.Comp
 
 // manageSelected is selfscale manage with --selector or --all.
 func manageSelected(ctx context.Context, api *Connection, o cli.ManageOptions, c cli.Console) error {
+	defer api.warnOfUnread(ctx, o.Namespace, c.Log)
 	ids, err := api.selected(ctx, o.Namespace, o.Selector)
 	if err != nil {
 		return err
@@ -187,6 +202,7 @@ func manageSelected(ctx context.Context, api *Connection, o cli.ManageOptions, c
 
 // pauseSelected is selfscale pause and selfscale resume with --selector.
 func pauseSelected(ctx context.Context, api *Connection, o cli.PauseOptions, c cli.Console) error {
+	defer api.warnOfUnread(ctx, o.Namespace, c.Log)
 	ids, err := api.selected(ctx, o.Namespace, o.Selector)
 	if err != nil {
 		return err
