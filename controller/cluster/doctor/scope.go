@@ -11,11 +11,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
 	"github.com/self-scaling/self-scaling/controller/cluster/slim"
 	"github.com/self-scaling/self-scaling/internal/defaults"
+	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
 // This file checks what an installation was told to work on: its namespaces, and the entries of its defaults.
@@ -58,24 +60,32 @@ func (e *examination) lost(ctx context.Context, name string) (string, error) {
 		return "is being deleted", nil
 	}
 	for _, account := range e.accounts {
-		allowed, err := e.mayListAutoscalers(ctx, account, name)
-		if err != nil {
-			return "", err
-		}
-		if !allowed {
-			return "does not let the ServiceAccount " + account + " list its autoscalers", nil
+		for _, resource := range listed {
+			allowed, err := e.mayList(ctx, account, name, resource)
+			if err != nil {
+				return "", err
+			}
+			if !allowed {
+				return "does not let the ServiceAccount " + account + " list its " + resource.Resource, nil
+			}
 		}
 	}
 	return "", nil
 }
 
-func (e *examination) mayListAutoscalers(ctx context.Context, account, namespace string) (bool, error) {
+// listed are the resources without any one of which the installation leaves a namespace out.
+var listed = []schema.GroupVersionResource{
+	cluster.HPAResource, cluster.ScaledObjectResource, cluster.VPAResource, v1alpha1.GroupVersionResource,
+	cluster.Deployments, cluster.StatefulSets, cluster.Deployments.GroupVersion().WithResource("replicasets"), cluster.Pods,
+}
+
+func (e *examination) mayList(ctx context.Context, account, namespace string, resource schema.GroupVersionResource) (bool, error) {
 	review := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": authorizationv1.SchemeGroupVersion.String(), "kind": "SubjectAccessReview",
 		"spec": map[string]any{
 			"user":               "system:serviceaccount:" + e.Namespace + ":" + account,
 			"groups":             []any{"system:authenticated", "system:serviceaccounts", "system:serviceaccounts:" + e.Namespace},
-			"resourceAttributes": map[string]any{"namespace": namespace, "verb": "list", "group": cluster.HPAResource.Group, "resource": cluster.HPAResource.Resource},
+			"resourceAttributes": map[string]any{"namespace": namespace, "verb": "list", "group": resource.Group, "resource": resource.Resource},
 		},
 	}}
 	answer, err := e.client.Dynamic.Resource(authorizationv1.SchemeGroupVersion.WithResource("subjectaccessreviews")).Create(ctx, review, metav1.CreateOptions{})
