@@ -123,7 +123,7 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	if frozen == 1 && byRule(err) { // it was the only floor to write
 		err = nil
 	}
-	if err == nil && len(refused) > 0 {
+	if err == nil && len(refused) > 0 && !o.hasSeveralRoles() {
 		// The other floors are written, but somebody has to solve this problem.
 		err = schemas.Errorf(schemas.CodeInvalidConfig, "%d of the floors could not be written: %w", len(refused), refused[0])
 	}
@@ -134,6 +134,10 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	}
 	return err
 }
+
+// hasSeveralRoles reports whether a missing permission concerns only one of the watched namespaces. It then fails
+// no run that has written other floors: the decisions of that namespace tell of it.
+func (o Options) hasSeveralRoles() bool { return len(o.Scope.Namespaces) > 1 }
 
 // patience is the time for which a run writes floors before it publishes its decisions. It leaves room
 // within the chart's deadline of five minutes. Only tests change it.
@@ -164,12 +168,15 @@ func forbidden(results []runtime.Result) (denied []error, frozen int) {
 
 // byRule reports whether admission rules are the only cause of an error, such as a change freeze.
 // That concerns single autoscalers, whose decisions tell of it, and fails no run.
-func byRule(err error) bool {
+func byRule(err error) bool { return onlyRefusals(err) && !unauthorized.MatchString(err.Error()) }
+
+// onlyRefusals reports whether admission rules and missing permissions are the only causes of an error.
+func onlyRefusals(err error) bool {
 	var joined interface{ Unwrap() []error }
 	if errors.As(err, &joined) {
-		return !slices.ContainsFunc(joined.Unwrap(), func(err error) bool { return !byRule(err) })
+		return !slices.ContainsFunc(joined.Unwrap(), func(err error) bool { return !onlyRefusals(err) })
 	}
-	return apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsForbidden(err) && !unauthorized.MatchString(err.Error())
+	return apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsForbidden(err)
 }
 
 // unauthorized matches the words with which an API server tells of a missing permission.
@@ -187,7 +194,7 @@ func (o Options) giveBack(ctx context.Context, env jobs.Env, events *bind.Events
 			events.GivenBack(b)
 		}
 	}
-	if byRule(err) {
+	if byRule(err) || o.hasSeveralRoles() && onlyRefusals(err) {
 		env.Log.WarnContext(ctx, "not all floors could be given back", "error", err.Error())
 	} else if err != nil {
 		return fmt.Errorf("give floors back: %w", err)

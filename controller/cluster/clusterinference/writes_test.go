@@ -2,6 +2,7 @@ package clusterinference_test
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/self-scaling/self-scaling/autoscaler/framework"
 	"github.com/self-scaling/self-scaling/controller/cluster/clusterinference"
@@ -135,4 +137,28 @@ func TestUnchangedFloorsMakeNoEvents(t *testing.T) {
 	if len(events) != 2 {
 		t.Errorf("two runs with the same two floors have written %q, want two Events", events)
 	}
+}
+
+// SelfScalingFloorsNotWritten tells of it. A failed run would say that the floors of all namespaces may expire.
+func TestARoleThatLacksAVerbInOneOfSeveralNamespacesFailsNoRun(t *testing.T) {
+	in := install(t, "mode: Auto")
+	in.scope.Namespaces = []string{"default", "mail"}
+	in.measure(steady{})
+	in.server.Load("kubectl", `apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  namespace: mail
+  name: relay
+  annotations: {self-scaling.github.io/component: mail/relay/relay, self-scaling.github.io/floor: "5", self-scaling.github.io/user-min-replicas: "2"}
+spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: relay}, minReplicas: 5, maxReplicas: 9}`)
+	in.server.Fail = func(method, path string) *apierrors.StatusError {
+		if !writesHPA(method, path) || strings.HasSuffix(path, "/web") {
+			return nil
+		}
+		return apierrors.NewForbidden(schema.GroupResource{}, "", errors.New(`User "inference" cannot patch resource "horizontalpodautoscalers"`))
+	}
+	if err := in.decide(now); err != nil {
+		t.Error(err)
+	}
+	in.wantFloors(2, 18)
 }
