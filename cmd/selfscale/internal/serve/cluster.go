@@ -7,7 +7,6 @@ import (
 	"os"
 	"time"
 
-	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/api"
@@ -42,12 +41,8 @@ import (
 const reviewQPS = 200
 
 // clusterWorld returns the environment for a Kubernetes cluster. The namespace is that of its kubeconfig.
-func clusterWorld(o cli.ServeOptions, config *rest.Config, namespace string, log *slog.Logger) (*world, error) {
+func clusterWorld(o cli.ServeOptions, client *cluster.Client, namespace string, log *slog.Logger) (*world, error) {
 	entries, err := defaults.Parse(o.Defaults)
-	if err != nil {
-		return nil, err
-	}
-	client, err := cluster.NewClient(config)
 	if err != nil {
 		return nil, err
 	}
@@ -99,6 +94,7 @@ func clusterWorld(o cli.ServeOptions, config *rest.Config, namespace string, log
 		if err != nil {
 			return nil, err
 		}
+		config, _ := client.Config()
 		server, err := monitoring.Connect(context.Background(), slim.For(client), config, o.Prometheus.Server, login)
 		if err != nil {
 			return nil, err

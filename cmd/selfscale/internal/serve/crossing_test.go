@@ -23,6 +23,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
 	"github.com/self-scaling/self-scaling/cmd/internal/tracing"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/jobs"
 	"github.com/self-scaling/self-scaling/jobs/collector"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -169,7 +170,9 @@ func (x *crossing) startController() {
 	}
 	o := cli.ServeOptions{WatchNamespaces: watchedNamespaces, Defaults: x.installed.defaults(), ReadOnly: x.installed.readOnly}
 	// A request that waited for its limit under a mutex would stop the clock of the bubble.
-	w, err := clusterWorld(o, &rest.Config{Host: "http://cluster.invalid", Transport: x.cluster, QPS: -1}, homeNamespace, log)
+	client, err := cluster.NewClient(&rest.Config{Host: "http://cluster.invalid", Transport: x.cluster, QPS: -1})
+	check(x.t, err)
+	w, err := clusterWorld(o, client, homeNamespace, log)
 	check(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	tracer, err := tracing.Start(ctx, "selfscale", "test", log)

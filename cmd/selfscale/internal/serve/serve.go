@@ -128,7 +128,11 @@ func newWorld(o cli.ServeOptions, log *slog.Logger) (*world, error) {
 	if err != nil {
 		return nil, err
 	}
-	return clusterWorld(o, config, namespace, log)
+	client, err := cluster.NewClient(config)
+	if err != nil {
+		return nil, err
+	}
+	return clusterWorld(o, client, namespace, log)
 }
 
 // openStore opens the store in a folder or at a URL. Without either, the store of a
