@@ -72,7 +72,7 @@ func unchecked(s *schemas.EventStatus, workloads []Workload) []string {
 			out = append(out, "whether anything else scales the workloads that have no autoscaler")
 		}
 		if x.Floor > w.Ready {
-			out = append(out, "the room on nodes, and admission rules for pods")
+			out = append(out, "the room on nodes, new volumes, and admission rules for pods")
 		}
 		if x.Floor > w.Pods && w.Unchecked != "" {
 			out = append(out, w.Unchecked)

@@ -440,3 +440,15 @@ func TestAHoldRemembersThePodsOfAPausedWorkloadWhoseAutoscalerIsReplaced(t *test
 	check(t, w.client.PauseAll(t.Context(), false))
 	w.has(3*time.Minute, 9)
 }
+
+// The CRD of release 0.3.0 drops the accepted spec from a status.
+func TestAnInvalidEditDropsNoFloorIfTheLastSpecIsUnknown(t *testing.T) {
+	w := newWorld(t, workload("web", auto, ""))
+	w.create("sale", "duration: 3h, replicas: 8")
+	w.has(0, 8)
+	w.patch(resource, "sale", `{"spec":{"rampDown":"8h"},"status":{"accepted":null}}`)
+	w.has(time.Minute, 8)
+	w.has(2*time.Hour, 8)
+	w.wantWarning("sale", "rampDown")
+	w.has(3*time.Hour, 2)
+}

@@ -2,6 +2,7 @@ package events
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,6 +17,7 @@ type turn struct {
 	*Runner
 	now       time.Time
 	open      []*accepted // the events that have floors now or later, the oldest first
+	frozen    []string    // the keys of the events that have begun, and have no valid spec
 	fleet     *fleet
 	answers   answers
 	questions questions
@@ -58,7 +60,7 @@ func (t *turn) run(ctx context.Context) {
 	}
 	t.tried = tried
 	t.settled = time.Time{}
-	if len(t.open) == 0 && len(t.errs) == 0 && len(t.unread) == 0 {
+	if len(t.open)+len(t.frozen) == 0 && len(t.errs) == 0 && len(t.unread) == 0 {
 		t.settled = t.now
 	}
 }
@@ -82,6 +84,10 @@ func (t *turn) report() {
 // sort adds an event to the open ones, or stores the status of one that is invalid or over.
 func (t *turn) sort(ctx context.Context, o *event.Object) {
 	a, err := t.accept(o)
+	if err != nil && running(&o.Status) && t.now.Before(o.Status.End) {
+		t.freeze(ctx, o, err)
+		return
+	}
 	if err != nil {
 		t.note(t.setStatus(ctx, o, event.Invalid(&o.ScalingEvent, err, t.now)))
 		return
@@ -104,6 +110,16 @@ func (t *turn) sort(ctx context.Context, o *event.Object) {
 	if forecast && status.Total.ObservedTimes == 0 && t.now.Sub(status.End) < resultWait {
 		t.questions.results[resultKey(&o.ScalingEvent)] = status
 	}
+}
+
+// freeze leaves the floors of an event as they are. Its last valid spec is unknown, as with an outdated CRD.
+func (t *turn) freeze(ctx context.Context, o *event.Object, why error) {
+	t.frozen = append(t.frozen, event.Key(&o.ScalingEvent))
+	status := o.Status
+	status.Message = "The spec is not valid, so the floors stay as they are until the end, and nothing is observed."
+	status.Warnings = []string{fmt.Sprintf("The event keeps its floors, although its spec is not valid: %.400s.", why.Error())}
+	status.Conditions = event.Invalid(&o.ScalingEvent, errors.New(status.Message), t.now).Conditions
+	t.note(t.setStatus(ctx, o, status))
 }
 
 // maxAge returns how old the list of pods may be. A ramp begins with the pods that run at that moment.
@@ -186,7 +202,7 @@ func (t *turn) write(ctx context.Context) map[schemas.ComponentID]event.Written 
 		if open[key] {
 			return t.fleet.unread[namespace] != nil
 		}
-		return refusalOf(t.unread, homeOf(key)) != nil
+		return refusalOf(t.unread, homeOf(key)) != nil || slices.Contains(t.frozen, key)
 	}
 	written, err := t.fleet.SetFloors(ctx, floors, stays, t.now)
 	t.note(err)

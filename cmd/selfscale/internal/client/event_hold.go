@@ -122,7 +122,7 @@ func (h *hold) outcome() (verdict []string, failure error) {
 	case last.Phase == schemas.EventInvalid:
 		return []string{"The event holds no workload."}, schemas.Errorf(schemas.CodeInvalidConfig, "the controller does not carry the hold out: %s", last.Message)
 	case last.Verdict == "":
-		return []string{unknown}, schemas.Errorf(schemas.CodeInvalidConfig, "the hold was created, but release 0.3.0 does not report whether its floors are written; compare FLOOR with MINPODS of kubectl get hpa")
+		return []string{unknown}, schemas.Errorf(schemas.CodeInvalidConfig, "the hold was created, but the controller or the CRD of release 0.3.0 does not report whether its floors are written; compare FLOOR with MINPODS of kubectl get hpa, and run selfscale doctor")
 	case h.unread != nil && last.Total.Held == 0:
 		return []string{unknown}, schemas.Errorf(schemas.CodeUnavailable, "the hold was created, but its status cannot be read: %v", h.unread)
 	case h.observed == nil:
