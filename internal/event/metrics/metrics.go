@@ -4,6 +4,7 @@ package metrics
 import (
 	"cmp"
 	"reflect"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -55,7 +56,8 @@ func (m *Collector) Observe(all []*schemas.ScalingEvent, now time.Time) {
 		}
 		feasible := 0.0
 		ignored := o.Status.Accepted != nil && !reflect.DeepEqual(*o.Status.Accepted, o.Spec)
-		if t := o.Status.Total; event.Validate(o) == nil && !ignored && t.Workloads > 0 && t.Blocked == 0 {
+		invalid := event.Validate(o) != nil || slices.ContainsFunc(o.Status.Conditions, func(c schemas.EventCondition) bool { return c.Reason == "Invalid" })
+		if t := o.Status.Total; !invalid && !ignored && t.Workloads > 0 && t.Blocked == 0 {
 			feasible = 1
 		}
 		for desc, value := range map[*prometheus.Desc]float64{

@@ -54,6 +54,9 @@ func TestARunningEventInTroubleAlerts(t *testing.T) {
 			e.Spec = schemas.EventSpec{}
 			e.Status = event.Invalid(e, fmt.Errorf("unreadable"), noon)
 		}, "firing"},
+		"an invalid selector, and no accepted spec": {func(e *schemas.ScalingEvent) {
+			e.Status.Conditions = event.Invalid(e, fmt.Errorf("the selector is not valid"), noon).Conditions
+		}, "firing"},
 		"no status": {func(e *schemas.ScalingEvent) { e.Status = schemas.EventStatus{} }, "firing"},
 		"over":      {func(e *schemas.ScalingEvent) { e.Status.End = noon.Add(time.Minute) }, "absent"},
 	} {

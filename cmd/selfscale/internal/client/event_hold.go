@@ -121,6 +121,8 @@ func (h *hold) outcome() (verdict []string, failure error) {
 		return []string{"The event was deleted, so it holds no workload."}, schemas.Errorf(schemas.CodeNotFound, "the hold has ended")
 	case last.Phase == schemas.EventInvalid:
 		return []string{"The event holds no workload."}, schemas.Errorf(schemas.CodeInvalidConfig, "the controller does not carry the hold out: %s", last.Message)
+	case last.Phase == schemas.EventEnded:
+		return []string{"The event is over, so it holds no workload."}, schemas.Errorf(schemas.CodeInvalidData, "the hold has already ended; repeat it with a longer --for")
 	case last.Verdict == "":
 		return []string{unknown}, schemas.Errorf(schemas.CodeInvalidConfig, "the hold was created, but the controller or the CRD of release 0.3.0 does not report whether its floors are written; compare FLOOR with MINPODS of kubectl get hpa, and run selfscale doctor")
 	case h.unread != nil && last.Total.Held == 0:
@@ -129,7 +131,7 @@ func (h *hold) outcome() (verdict []string, failure error) {
 		return []string{unknown}, schemas.Errorf(schemas.CodeUnavailable, "the hold was created, but the controller has not answered within %s; kubectl selfscale doctor checks it, and the hold acts as soon as it runs", h.patience)
 	}
 	code := schemas.CodeInvalidData
-	if late := outstanding(last); late > 0 && last.Phase != schemas.EventEnded {
+	if late := outstanding(last); late > 0 {
 		code = schemas.CodeUnavailable
 		verdict = append(verdict, fmt.Sprintf("The floor has not yet been seen on %s. The controller keeps trying.", sizing.Count(late, "autoscaler")))
 	}

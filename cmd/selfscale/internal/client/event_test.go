@@ -112,6 +112,8 @@ func TestAHoldReportsWhatWasObserved(t *testing.T) {
 	refused := fleet(50, func(_ int, w *schemas.EventWorkload) {
 		w.Obstacles = []schemas.EventObstacle{{Reason: "WriteRefused", Message: "change freeze"}}
 	})
+	over := holding(0, 0)
+	over.Status.Phase = schemas.EventEnded
 	unseen := &schemas.ScalingEvent{}
 	invalid := &schemas.ScalingEvent{Status: schemas.EventStatus{Phase: schemas.EventInvalid, Message: "too many"}}
 	for name, tt := range map[string]struct {
@@ -128,6 +130,7 @@ func TestAHoldReportsWhatWasObserved(t *testing.T) {
 		"an old server":        {answers: []any{old}, last: unknown, failure: "release 0.3.0"},
 		"an old controller":    {answers: []any{holding(0, 0), old}, last: unknown, failure: "release 0.3.0"},
 		"invalid":              {answers: []any{holding(0, 0), invalid}, last: "The event holds no workload.", failure: "too many"},
+		"already over":         {answers: []any{holding(0, 0), over}, last: "The event is over, so it holds no workload.", failure: "already ended"},
 		"deleted":              {answers: []any{holding(0, 0), holding(7, 0), 404}, last: "The event was deleted, so it holds no workload.", failure: "has ended"},
 	} {
 		t.Run(name, func(t *testing.T) {
