@@ -48,6 +48,9 @@ type Reconciled struct {
 
 	Moved int       // floors that were changed because the time of the next one had come
 	Next  time.Time // the time of the next such change, or zero
+
+	// Checked says that the floors were checked in spite of an error, which concerns only writes to single autoscalers.
+	Checked bool
 }
 
 // Component is the state of a component in the cluster.

@@ -41,6 +41,9 @@ func (c *Controller) guard(ctx context.Context, now time.Time) (next time.Time, 
 		c.config.Logger.Info("floor written again", "component", id.String())
 		c.config.Notify(Notice{id.Namespace, id.Service, false, "FloorRestored", id.Component + ": wrote the floor again, because something had reset the autoscaler's minReplicas"})
 	}
+	if reconciled.Checked { // one team's refusal is no stalled controller
+		c.metrics.lastTurn.WithLabelValues("guard").Set(seconds(c.config.Clock.Now()))
+	}
 	c.metrics.floorMoves.Add(float64(reconciled.Moved))
 	if reconciled.Moved+len(reconciled.Expired)+len(reconciled.Released)+len(reconciled.Replaced)+len(reconciled.Untuned)+len(reconciled.Restored)+len(reconciled.Contested) > 0 {
 		c.kick("components")

@@ -82,7 +82,7 @@ func NewMetrics(limit int) *Metrics {
 	}
 	m.turns = counter("controller_turns_total", "Turns that a task of the controller has taken, by result: ok or error.", "task", "result")
 	m.turnDuration = histogram("controller_turn_duration_seconds", "How long a turn of a task takes.", prometheus.ExponentialBuckets(.005, 4, 8), "task")
-	m.lastTurn = gauge("controller_last_turn_timestamp_seconds", "When a task last ended a turn without an error.", "task")
+	m.lastTurn = gauge("controller_last_turn_timestamp_seconds", "When a task last ended a turn without an error. For guard, a write that fails on single autoscalers does not count as one.", "task")
 
 	m.componentCount = gauge("components", "Components that were found, by mode; unknown where their policy cannot be followed.", "mode")
 	m.unapplied = gauge("floors_not_applied", "Workloads in mode Auto whose autoscaler is below the floor that was computed for it.")

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -61,4 +62,18 @@ func TestAPolicyClaimsNoFloorsWhileItsWorkloadsCannotBeRead(t *testing.T) {
 	same(t, "the status without the pods", "generation 0, Ready True Valid, FloorsReady False NamespaceUnreadable", s.awaited())
 	s.server.Fail = nil
 	same(t, "the status afterwards", fine, s.awaited())
+}
+
+// The critical alert SelfScalingControllerStalled reads this time, and says that no floor at all is checked.
+func TestAnAutoscalerThatRefusesItsReleaseIsNoStalledController(t *testing.T) {
+	s := newShop(t)
+	s.frozen = "db"
+	s.at("13:30")
+	if _, err := s.Turn(s.Context(), "guard", s.clock.Now()); err == nil {
+		t.Error("the refusal is no error")
+	}
+	same(t, "the other autoscaler", "2 70", s.values("web"))
+	if n := testutil.CollectAndCount(s.metrics, "selfscaling_controller_last_turn_timestamp_seconds"); n != 1 {
+		t.Errorf("%d tasks have the time of a turn, want the guard", n)
+	}
 }

@@ -58,12 +58,12 @@ groups:
           description: This is not urgent, because forecasts go on with the last accepted models.
           runbook_url: {{ $runbook }}#selfscalingtrainingmissing
       - alert: SelfScalingFloorsNotWritten
-        expr: max(selfscaling_floors_not_applied) > 0 or sum by (reason) (increase(selfscaling_decisions_total{action="Error"}[30m])) > 0
+        expr: max(selfscaling_floors_not_applied) > 0 or sum by (reason) (increase(selfscaling_decisions_total{action="Error"}[30m])) > 0 or sum(increase(selfscaling_controller_turns_total{task="guard",result="error"}[5m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: Floors cannot be written
-          description: self-scaling cannot compute or set minReplicas for some autoscalers. To see which, run kubectl get scalingpolicies --all-namespaces.
+          description: self-scaling cannot compute, set or restore minReplicas for some autoscalers. To see which, run kubectl get scalingpolicies --all-namespaces.
           runbook_url: {{ $runbook }}#selfscalingfloorsnotwritten
       - alert: SelfScalingWebhookFails
         expr: sum(increase(selfscaling_controller_turns_total{task="admission",result="error"}[10m])) > 4

@@ -237,6 +237,7 @@ func (cl *Cluster) ReconcileFloors(ctx context.Context, now time.Time, keep func
 		return confirmed(id, ours)
 	})
 	t := controller.Reconciled{Replaced: done.Replaced, Restored: done.Restored, Contested: done.Contested, Untuned: done.Untuned, Moved: done.Moved}
+	t.Checked = err != nil && ctx.Err() == nil
 	if ok { // otherwise, there is no copy
 		// A change of an autoscaler causes another turn.
 		if next := bind.NextChange(scalers, now); !next.IsZero() {
