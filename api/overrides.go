@@ -33,7 +33,9 @@ func (s *Server) addOverrides(api huma.API) {
 			}
 			if scope := scopeOf(ctx); scope != nil {
 				all.Items = slices.DeleteFunc(slices.Clone(all.Items), func(o wire.Override) bool { return !scope.Has(o.Namespace) })
-				all.Unread = slices.DeleteFunc(slices.Clone(all.Unread), func(namespace string) bool { return !scope.Has(namespace) })
+				foreign := func(namespace string) bool { return !scope.Has(namespace) }
+				all.Unread = slices.DeleteFunc(slices.Clone(all.Unread), foreign)
+				all.Unlisted = slices.DeleteFunc(slices.Clone(all.Unlisted), foreign)
 			}
 			return &overridesOutput{all}, nil
 		})

@@ -72,6 +72,7 @@ func (s pausableServices) Overrides(ctx context.Context) (out wire.Overrides, er
 		out.Items = append(out.Items, wire.Override{Namespace: c.ID.Namespace, Service: c.ID.Service, Autoscaler: "HorizontalPodAutoscaler/" + c.ID.Component})
 		if c.ID.Namespace != "prod" {
 			out.Unread = append(out.Unread, c.ID.Namespace)
+			out.Unlisted = out.Unread
 		}
 	}
 	return out, err

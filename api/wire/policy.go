@@ -36,6 +36,8 @@ type Pause struct {
 type Overrides struct {
 	Items  []Override `json:"items"`
 	Unread []string   `json:"unread,omitempty" doc:"The watched namespaces that were not checked, because they are deleted or may not be read"`
+	// Unlisted includes Unread.
+	Unlisted []string `json:"unlisted,omitempty" doc:"The watched namespaces whose workloads are in no list, because their autoscalers, pods or workloads cannot be read"`
 }
 
 // Override is an autoscaler with a floor, or with another setting of self-scaling.

@@ -136,6 +136,38 @@ func TestANamespaceThatRefusesAffectsNoReaderElsewhere(t *testing.T) {
 	}
 }
 
+func TestTheAPINamesANamespaceWhosePodsItCannotList(t *testing.T) {
+	server, client := start(t, workload("bank", "mode: Auto")+workload("shop", "mode: Auto"))
+	forbid(server, "/namespaces/shop/", "pods")
+	var c api.Config
+	operator.ConfigureAPI(&c, operator.Options{Client: client, Scope: cluster.Scope{Namespaces: []string{"bank", "shop"}}, Log: quiet}, nil, nil)
+	_, err := c.Services.Components(t.Context())
+	check(t, err)
+	got, err := c.Services.(api.OverrideLister).Overrides(t.Context())
+	check(t, err)
+	if fmt.Sprint(got.Unread, got.Unlisted) != "[] [shop]" {
+		t.Errorf("the answer is %+v, want shop to be unlisted, and its autoscalers to be read", got)
+	}
+}
+
+func TestANamespaceThatRefusesPoliciesStopsNoPauseElsewhere(t *testing.T) {
+	server, client := start(t, workload("bank", "mode: Auto")+workload("shop", "mode: Auto"))
+	server.Delete("scalingpolicies", "bank", "web")
+	server.Delete("scalingpolicies", "shop", "web")
+	server.Fail = func(method, path string) *apierrors.StatusError {
+		if method == "POST" && strings.Contains(path, "/namespaces/bank/") {
+			return apierrors.NewForbidden(schema.GroupResource{Resource: "scalingpolicies"}, "web", errors.New("exceeded quota"))
+		}
+		return nil
+	}
+	var c api.Config
+	operator.ConfigureAPI(&c, operator.Options{Client: client, Log: quiet}, nil, nil)
+	check(t, c.Services.(api.Pauser).Pause(t.Context(), "shop", "web", true))
+	if !cluster.IsPaused(server.Get("scalingpolicies", "shop", "web")) {
+		t.Error("the policy is not paused")
+	}
+}
+
 // settings returns what decides whether the control loop starts a run early.
 func settings(t *testing.T, loop *clusterstate.Cluster) controller.Component {
 	t.Helper()

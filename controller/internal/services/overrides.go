@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -35,6 +36,12 @@ func (s *Services) Overrides(ctx context.Context) (wire.Overrides, error) {
 		out.Unread = unread.Namespaces
 	} else if err != nil {
 		return out, err
+	}
+	set := s.set.Load()
+	for _, name := range s.options.Scope.Namespaces {
+		if set.Unread(name) != nil || slices.Contains(out.Unread, name) {
+			out.Unlisted = append(out.Unlisted, name)
+		}
 	}
 	for _, b := range all {
 		service, _, _ := strings.Cut(strings.TrimPrefix(b.Component, b.Namespace+"/"), "/")

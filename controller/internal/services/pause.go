@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"maps"
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -18,14 +19,20 @@ func (s *Services) Pause(ctx context.Context, namespace, service string, paused 
 		}
 		return err
 	}
-	p, err := s.Policy(ctx, namespace, service) // which knows only the watched namespaces
-	if err == nil && p.Version == "" {          // the pause needs a policy to be written on
-		err = s.Discover(ctx)
-	}
+	key := cluster.ServiceKey{Namespace: namespace, Service: service}
+	set, err := s.readGroup(ctx, key) // which knows only the watched namespaces
 	if err != nil {
 		return err
 	}
-	return s.client.PauseService(ctx, cluster.ServiceKey{Namespace: namespace, Service: service}, paused)
+	if _, err := policyIn(set, key); err != nil {
+		return err
+	}
+	// The pause needs a policy to be written on.
+	if _, err := s.client.EnsurePolicies(ctx, maps.Clone(set.Effective), componentsOf(set, key)); err != nil {
+		return err
+	}
+	defer s.policies.Store(nil)
+	return s.client.PauseService(ctx, key, paused)
 }
 
 // AllPaused implements [api.Pauser].

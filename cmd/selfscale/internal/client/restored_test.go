@@ -31,7 +31,7 @@ func TestAPauseReportsWhatWasRestored(t *testing.T) {
 		{"prod/shop", wire.Overrides{Unread: []string{"prod"}}, []string{"restored: 0, remaining: 1", "in prod were not checked"}, true},
 		{"test/shop", wire.Overrides{Unread: []string{"test"}}, []string{"restored: 0", "not known whether"}, true},
 		{"--all", wire.Overrides{Unread: []string{"prod"}}, []string{"restored: 0, remaining: 2"}, true},
-		{"--selector team=a", wire.Overrides{Unread: []string{"gone"}}, []string{"restored: 1, remaining: 0", "selects nothing in gone"}, false},
+		{"--selector team=a", wire.Overrides{Unlisted: []string{"gone"}}, []string{"restored: 1, remaining: 0", "selects nothing in gone"}, false},
 	} {
 		now := wire.Overrides{Items: []wire.Override{web, mail}}
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -67,7 +67,7 @@ func (c *Connection) warnOfUnread(ctx context.Context, namespace string, log io.
 	if err != nil {
 		return
 	}
-	unread := slices.DeleteFunc(all.Unread, func(name string) bool { return namespace != "" && name != namespace })
+	unread := slices.DeleteFunc(all.Unlisted, func(name string) bool { return namespace != "" && name != namespace })
 	if len(unread) > 0 {
 		fmt.Fprintf(log, "Warning: this command selects nothing in %s, because the namespace is deleted or the installation may not read it.\n", strings.Join(unread, ", "))
 	}
