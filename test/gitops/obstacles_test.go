@@ -45,12 +45,11 @@ func TestEveryLackOfPodsIsNamedInSeededClusters(t *testing.T) {
 		t.Skip("make test-obstacles")
 	}
 	s := &seededRun{eventFleet: newEventFleet(t, "seeded"), checks: map[string]schemas.EventStatus{}}
-	var namespaces []string
 	for i := range *seeds {
 		s.clusters = append(s.clusters, newSeededCluster(*firstSeed+i))
-		namespaces = append(namespaces, s.clusters[i].name)
 	}
-	s.watched = strings.Join(namespaces, ",")
+	s.watched = "" // all, because each named one costs its own lists
+	go programs()  // while the pods start
 	simulateCluster(t)
 	s.startPods()
 	s.limitQuotas()
@@ -63,7 +62,11 @@ func TestEveryLackOfPodsIsNamedInSeededClusters(t *testing.T) {
 		s.checks[c.name] = s.event("event", "create", "sale", "--namespace="+c.name, "--all", c.amount, "--start="+start.Format(time.RFC3339), "--for=1h", "--ramp-up=20s", "--node-startup=0s").Status
 	}
 	s.refuse(frozenLater, frozen)
-	t.Logf("the last check was %s before the start", time.Until(start).Round(time.Second))
+	left := time.Until(start).Round(time.Second)
+	if left < time.Minute {
+		t.Fatalf("this machine is too slow: the last check was only %s before the start", left)
+	}
+	t.Logf("the last check was %s before the start", left)
 	time.Sleep(time.Until(start))
 	lacking := s.lacking()
 	s.judgeChecks(lacking)
