@@ -177,3 +177,13 @@ func TestTheCheckWarnsOfWhatTimeDoesNotAllow(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRemedyForAQuotaHasRoomForThatOfMaxReplicas(t *testing.T) {
+	w := newWorld(t, workload("a", auto+", maxReplicas: 2", ""), workload("b", auto, ""),
+		"apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: team, namespace: shop}\nstatus: {hard: {pods: '20'}, used: {pods: '0'}}")
+	w.create("sale", "duration: 1h, replicas: 17")
+	w.has(0, 2, 16)
+	if got := obstacles(w.status("sale")); len(got) != 2 || !strings.Contains(got[1], `{"pods":"38"}`) {
+		t.Errorf("the obstacles are %q, want a quota for twice 17 pods and a tenth to spare", got)
+	}
+}

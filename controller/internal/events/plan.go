@@ -291,8 +291,10 @@ func (f *fleet) remedyQuotas(status *schemas.EventStatus, promised map[schemas.C
 	for i := range status.Workloads {
 		x := &status.Workloads[i]
 		floors[x.ID()] = max(floors[x.ID()], x.Floor)
-		if obstacle(x, event.Quota) != nil {
+		if obstacle(x, event.Quota) != nil || obstacle(x, event.MaxReplicas) != nil { // whose remedy is run as well
 			floors[x.ID()] = max(floors[x.ID()], x.Asked)
+		}
+		if obstacle(x, event.Quota) != nil {
 			short[x.Namespace] = append(short[x.Namespace], x.ID())
 		}
 	}

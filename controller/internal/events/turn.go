@@ -117,6 +117,7 @@ func (t *turn) freeze(ctx context.Context, o *event.Object, why error) {
 	t.frozen = append(t.frozen, event.Key(&o.ScalingEvent))
 	status := o.Status
 	status.Message = "The spec is not valid, so the floors stay as they are until the end, and nothing is observed."
+	status.Verdict = status.Message
 	status.Warnings = []string{fmt.Sprintf("The event keeps its floors, although its spec is not valid: %.400s.", why.Error())}
 	status.Conditions = event.Invalid(&o.ScalingEvent, errors.New(status.Message), t.now).Conditions
 	t.note(t.setStatus(ctx, o, status))
