@@ -92,3 +92,13 @@ type Room interface {
 	Left() (pods int32, reason string)
 	Take(pods int32)
 }
+
+// RefusedError says that some autoscalers could not be written.
+type RefusedError struct {
+	Err error
+	// Events has the keys of the events whose floors those autoscalers have.
+	Events []string
+}
+
+func (e *RefusedError) Error() string { return e.Err.Error() }
+func (e *RefusedError) Unwrap() error { return e.Err }

@@ -69,6 +69,26 @@ func Summarize(spec *schemas.EventSpec, s *schemas.EventStatus, now time.Time) {
 	}
 }
 
+// Recount is [Summarize] for a reader who has only a part of a status. An event whose spec is not valid keeps its
+// message and its conditions, because nothing was observed about it.
+func Recount(spec *schemas.EventSpec, s *schemas.EventStatus, now time.Time) {
+	before := *s
+	Summarize(spec, s, now)
+	if slices.ContainsFunc(before.Conditions, func(c schemas.EventCondition) bool { return c.Reason == "Invalid" }) {
+		s.Message, s.Verdict, s.Conditions = before.Message, before.Message, before.Conditions
+	}
+}
+
+// NoteRemaining corrects the summary of an event that is over, but whose floors could not all be removed.
+func NoteRemaining(s *schemas.EventStatus, before []schemas.EventCondition, why string, now time.Time) {
+	s.Message += " " + why
+	for i, c := range s.Conditions {
+		if c.Type == Ended {
+			s.Conditions[i] = condition(before, Ended, false, "FloorsRemain", why, now)
+		}
+	}
+}
+
 func total(s *schemas.EventStatus) schemas.EventTotal {
 	t := schemas.EventTotal{Workloads: int32(len(s.Workloads)), Currency: s.Total.Currency}
 	var usual, observed float64 // in pods, so that each workload counts by its size
@@ -160,7 +180,7 @@ func Restrict(e schemas.ScalingEvent, visible func(namespace string) bool) (sche
 		e.Status = Invalid(&e, errors.New("its spec is not valid, and those who may see its namespace can read why"), e.Created)
 	case e.Status.Phase != schemas.EventInvalid && len(e.Status.Workloads) < all:
 		observed := e.Status.Verdict != ""
-		Summarize(&spec, &e.Status, e.Created)
+		Recount(&spec, &e.Status, e.Created)
 		if !observed { // a status of release 0.3.0 must stay recognizable
 			e.Status.Verdict = ""
 		}

@@ -19,7 +19,23 @@ import (
 func (s *snapshot) SetFloors(ctx context.Context, floors event.Floors, stays func(event, namespace string) bool, now time.Time) (map[schemas.ComponentID]event.Written, error) {
 	asked := s.requests(floors)
 	results, err := s.keeper.Schedule(ctx, s.set.Autoscalers, now, asked, func(a *cluster.Autoscaler, name string) bool { return stays(name, a.Object.GetNamespace()) })
+	if err != nil {
+		err = &event.RefusedError{Err: err, Events: remaining(results)}
+	}
 	return s.written(floors, asked, results), err
+}
+
+// remaining returns the events whose floors are on the autoscalers that could not be written.
+func remaining(results []bind.Scheduled) (events []string) {
+	for _, r := range results {
+		if r.Err == nil {
+			continue
+		}
+		for _, e := range floor.ParseEvent(r.Autoscaler.Object.GetAnnotations()[cluster.AnnotationEventFloor]).All() {
+			events = append(events, e.Name)
+		}
+	}
+	return events
 }
 
 func (s *snapshot) TryFloors(ctx context.Context, floors event.Floors, now time.Time) map[schemas.ComponentID]event.Written {

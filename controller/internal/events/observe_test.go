@@ -187,3 +187,20 @@ func TestTheRemedyForAQuotaHasRoomForThatOfMaxReplicas(t *testing.T) {
 		t.Errorf("the obstacles are %q, want a quota for twice 17 pods and a tenth to spare", got)
 	}
 }
+
+func TestAnEventHasNotEndedWhileItsFloorCannotBeRemoved(t *testing.T) {
+	w := newWorld(t, workload("web", auto, ""))
+	w.create("sale", "duration: 1h, replicas: 8")
+	w.has(0, 8)
+	w.forbid(http.MethodPatch, "horizontalpodautoscalers")
+	r := NewRunner(w.options)
+	got, _ := w.turn(r, time.Hour)
+	if s := w.status("sale"); got != 8 || s.Conditions[2].Reason != "FloorsRemain" || s.Conditions[2].Status != "False" || !strings.Contains(s.Message, "still have its floors") {
+		t.Errorf("during the freeze, minReplicas is %d and the status %+v", got, s)
+	}
+	w.server.Fail = nil
+	got, err := w.turn(r, time.Hour+time.Minute)
+	if s := w.status("sale"); got != 2 || err != nil || s.Conditions[2].Status != "True" || strings.Contains(s.Message, "still have") {
+		t.Errorf("after the freeze, minReplicas is %d, the error %v, and the status %+v", got, err, s)
+	}
+}

@@ -17,6 +17,8 @@ type turn struct {
 	*Runner
 	now       time.Time
 	open      []*accepted // the events that have floors now or later, the oldest first
+	over      []*accepted // the events whose time has passed
+	remaining []string    // the keys of the events whose floors are on autoscalers that refuse a write
 	frozen    []string    // the keys of the events that have begun, and have no valid spec
 	fleet     *fleet
 	answers   answers
@@ -30,6 +32,7 @@ func (t *turn) run(ctx context.Context) {
 	t.list(ctx)
 	t.answers = t.reader.answers()
 	defer t.report()
+	defer t.conclude(ctx)
 	for _, o := range t.known {
 		t.sort(ctx, o)
 	}
@@ -81,7 +84,7 @@ func (t *turn) report() {
 	t.reader.ask(t.questions)
 }
 
-// sort adds an event to the open ones, or stores the status of one that is invalid or over.
+// sort adds an event to the open ones or to those that are over, or stores the status of one that is invalid.
 func (t *turn) sort(ctx context.Context, o *event.Object) {
 	a, err := t.accept(o)
 	if err != nil && running(&o.Status) && t.now.Before(o.Status.End) {
@@ -96,6 +99,18 @@ func (t *turn) sort(ctx context.Context, o *event.Object) {
 		t.open = append(t.open, a)
 		return
 	}
+	t.over = append(t.over, a)
+}
+
+// conclude stores the status of each event that is over. It follows the writes, so it knows if they were refused.
+func (t *turn) conclude(ctx context.Context) {
+	for _, a := range t.over {
+		t.storeResult(ctx, a)
+	}
+}
+
+func (t *turn) storeResult(ctx context.Context, a *accepted) {
+	o := a.object
 	status := t.Planner.Plan(&a.ScalingEvent, nil, t.now)
 	if a.ignored != nil {
 		status.Accepted = &a.Spec
@@ -103,6 +118,9 @@ func (t *turn) sort(ctx context.Context, o *event.Object) {
 	}
 	event.Observe(&status, t.answers.peaks[resultKey(&a.ScalingEvent)])
 	event.Summarize(&a.Spec, &status, t.now)
+	if slices.Contains(t.remaining, event.Key(&a.ScalingEvent)) {
+		event.NoteRemaining(&status, o.Status.Conditions, "Some autoscalers still have its floors, because they refuse a change. The controller tries again, and its log has the cause.", t.now)
+	}
 	if refusalOf(t.unread, o.Namespace) == nil { // otherwise, the write would probably fail for ever
 		t.note(t.setStatus(ctx, o, status))
 	}
@@ -207,6 +225,9 @@ func (t *turn) write(ctx context.Context) map[schemas.ComponentID]event.Written 
 	}
 	written, err := t.fleet.SetFloors(ctx, floors, stays, t.now)
 	t.note(err)
+	if refused := (*event.RefusedError)(nil); errors.As(err, &refused) {
+		t.remaining = refused.Events
+	}
 	t.note(t.fleet.Remember(ctx, periods, stays, t.now))
 	for id, w := range written {
 		t.fleet.find(id).MinReplicas = w.MinReplicas

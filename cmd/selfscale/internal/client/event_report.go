@@ -50,7 +50,7 @@ func fromOldRelease(e *schemas.ScalingEvent) *schemas.EventStatus {
 	}
 	s.Warnings = []string{"This installation or its CRD is of release 0.3.0. It reports its plan and not what it observes, and has no --include-shadow."}
 	s.Unchecked = []string{"the room on nodes", "whether floors can be written and pods can be created"}
-	event.Summarize(&e.Spec, &s, s.Start)
+	event.Recount(&e.Spec, &s, s.Start)
 	return &s
 }
 

@@ -260,3 +260,15 @@ func TestShowAndListHaveTheWarningsAndTheFloors(t *testing.T) {
 		t.Errorf("list: %v: %s", err, log)
 	}
 }
+
+// The CRD of release 0.3.0 drops the verdict from a status.
+func TestAnInvalidEditUnderAnOldCRDIsNotCalledFine(t *testing.T) {
+	e := holding(1, 0)
+	e.Status.Verdict = ""
+	e.Status.Message = "The spec is not valid."
+	e.Status.Conditions = []schemas.EventCondition{{Type: "Feasible", Status: "False", Reason: "Invalid"}}
+	lines, _, err := printed(t.Context(), client.ShowEvent, answering(t, e))
+	if err != nil || lines[len(lines)-1] != "The spec is not valid." {
+		t.Errorf("event show ends with %v and prints %q", err, lines)
+	}
+}
