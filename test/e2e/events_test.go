@@ -67,7 +67,18 @@ func TestEventsLoseNoPod(t *testing.T) {
 	least.Store(4)
 	create("short", "duration: 60s, replicas: 5")
 	settle("the higher event has its floors", 5)
-	settle("the higher event has ended", 4)
+	eventually(t, "the higher event has ended", 3*time.Minute, func() error {
+		if got := r.get(t, "hpa", "{.items[*].spec.minReplicas}"); strings.Trim(got, "4 ") != "" {
+			return fmt.Errorf("the minimums are %s", got)
+		}
+		return nil
+	})
+	scale := []string{"scale", "--namespace=" + r.namespace, "--replicas=4"}
+	for i := withPods; i < hpas; i++ { // an HPA without pods has no metrics, so it never scales down
+		scale = append(scale, fmt.Sprintf("deployment/web%02d", i))
+	}
+	r.kubectl(t, "", scale...)
+	settle("the pods of the higher event are gone", 4)
 
 	r.kubectl(t, "", "patch", "scalingevent/sale", "--namespace="+r.namespace, "--type=merge", `--patch={"spec":{"duration":"2h","timeZone":"Europe/Madird"}}`)
 	warns("Madird")
