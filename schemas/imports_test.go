@@ -81,6 +81,7 @@ var ours = map[string][]string{
 	"internal/event":      {"internal/floor", "schemas", "internal/sizing", "internal/event"}, // no Kubernetes and no store
 	"internal/floor":      {"schemas", "internal/sizing"},                                     // no Kubernetes, so that the simulator runs it too
 	"internal/defaults":   {"schemas"},
+	"internal/promotion":  {"schemas"},
 	"internal/policyspec": {"schemas", "schemas/v1alpha1"},
 	"internal/docsample":  {}, // for tests of the manual
 
@@ -101,7 +102,7 @@ var ours = map[string][]string{
 	"controller/schedule":     {"schemas"},                                                       // arithmetic only
 	"controller/installation": {"schemas", "workflows", "store/artifact", "controller/schedule"}, // what a chart tells programs
 	// When a workload has earned the mode Auto.
-	"controller/internal/promotion": {"schemas", "autoscaler/tuning", "store/artifact", "store/daily"},
+	"controller/internal/promotion": {"schemas", "internal/promotion", "autoscaler/tuning", "store/artifact", "store/daily"},
 	// What was forecast against what came, read from the store.
 	"controller/accuracy":            {"jobs/review", "schemas", "schemas/columnar", "store/..."},
 	"controller/cluster":             {"internal/event", "schemas", "internal/startup", "autoscaler/hpa", "autoscaler/replay", "internal/floor", "schemas/v1alpha1", "autoscaler/framework", "autoscaler/plugins/manifest", "controller/cluster/...", "internal/defaults"},

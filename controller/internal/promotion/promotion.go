@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
+	"github.com/self-scaling/self-scaling/internal/promotion"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/daily"
 )
@@ -20,28 +21,12 @@ const (
 	leastMinutes = minutesADay * 9 / 10
 )
 
-// Trial is a component in mode Shadow.
-type Trial struct {
-	ID schemas.ComponentID
-	// Days is the number of days whose results count.
-	Days int
-	// Entry names the entry of the defaults that promotes it. It is empty if a person has to.
-	Entry string
-	// Protection and Budget are those of its policy. The budget is a share.
-	Protection string
-	Budget     float64
-	// Obstacle says why mode Auto could write no floor. It is empty if it could.
-	Obstacle string
-	// ReadOnly means that the installation writes no floors, so a promotion has to wait.
-	ReadOnly bool
-}
-
-// Verdict says whether a component is ready for mode Auto.
-type Verdict struct {
-	Ready bool
-	// Message has the evidence, or says what is missing, in whole sentences.
-	Message string
-}
+type (
+	// Trial is a component in mode Shadow.
+	Trial = promotion.Trial
+	// Verdict says whether a component is ready for mode Auto.
+	Verdict = promotion.Verdict
+)
 
 // Judge judges a trial by the last whole days. It is ready only if each of them is known.
 func (e *Evidence) Judge(t *Trial, now time.Time) Verdict {
