@@ -206,7 +206,7 @@ summary: 1/2
 replicas: web=5 db=1
 nextFloor: 20 at Fri 18:00
 lastForecast: `+ago+`
-conditions: [{type: Conflict, status: "False", reason: None}, {type: Ready, status: "True", reason: FloorRaised}]
+conditions: [{type: Conflict, status: "False", reason: None}, {type: Ready, status: "True", reason: Valid}, {type: FloorsReady, status: "True", reason: FloorRaised}]
 components: [{name: web, floor: 5, applied: true}, {name: db, floor: 1, applied: false}]
 `), &status); err != nil {
 		t.Fatal(err)
