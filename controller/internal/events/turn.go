@@ -119,7 +119,7 @@ func (t *turn) storeResult(ctx context.Context, a *accepted) {
 	event.Observe(&status, t.answers.peaks[resultKey(&a.ScalingEvent)])
 	event.Summarize(&a.Spec, &status, t.now)
 	if slices.Contains(t.remaining, event.Key(&a.ScalingEvent)) {
-		event.NoteRemaining(&status, o.Status.Conditions, "Some autoscalers still have its floors, because they refuse a change. The controller tries again, and its log has the cause.", t.now)
+		event.NoteRemaining(&status, o.Status.Conditions, "Some autoscalers still have its floors, because the controller could not change them. It tries again, and its log has the cause.", t.now)
 	}
 	if refusalOf(t.unread, o.Namespace) == nil { // otherwise, the write would probably fail for ever
 		t.note(t.setStatus(ctx, o, status))

@@ -13,6 +13,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -139,8 +140,8 @@ func (x *crossing) checkEvent(e *eventModel) {
 	var o struct{ Status schemas.EventStatus }
 	x.cluster.read(scalingEvents, e.namespace, e.name, &o)
 	s := &o.Status
-	if had(toAct, e.end.Add(e.rampDown), x.informed, e.namespace) && (s.Phase != schemas.EventEnded || s.Total.Held > 0 || !holds(s, "Ended")) {
-		x.fail("event: %s is over, and has the status %s", e, asJSON(s))
+	if had(toAct, e.end.Add(e.rampDown), x.informed, e.namespace) {
+		x.checkEnded(e, s)
 	}
 	if time.Since(e.start) < toReport || !time.Now().Before(e.end) {
 		return
@@ -161,6 +162,23 @@ func (x *crossing) checkEvent(e *eventModel) {
 	}
 	if short && holds(s, "Feasible") || settled && whole && len(e.claims) > 0 && !(holds(s, "Feasible") && holds(s, "PodsReady")) {
 		x.fail("condition: %s lacks a floor: %t, and has the status %s", e, short, asJSON(s))
+	}
+}
+
+// checkEnded judges the status of an event that is over. It has ended once no autoscaler has its floor.
+func (x *crossing) checkEnded(e *eventModel, s *schemas.EventStatus) {
+	remains, settled := false, true
+	for w := range e.claims {
+		if !w.hasHPA || w.namespace == x.deleted {
+			continue
+		}
+		floors := floor.ParseEvent(x.cluster.Get(hpas, w.namespace, w.name).GetAnnotations()[ourPrefix+"event-floor"]).All()
+		has := slices.ContainsFunc(floors, func(f floor.Event) bool { return f.Name == e.String() })
+		remains = remains || has && had(toAct, e.end, x.informed, w.namespace)
+		settled = settled && !has && had(toAct, e.end, x.calm, w.namespace)
+	}
+	if ended := holds(s, "Ended"); s.Phase != schemas.EventEnded || s.Total.Held > 0 || remains && ended || settled && !ended {
+		x.fail("event: %s is over (a floor remains: %t), and has the status %s", e, remains, asJSON(s))
 	}
 }
 
