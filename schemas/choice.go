@@ -21,6 +21,8 @@ type Outcome struct {
 	// StabilizationSeconds is the stabilization window for scaling down. 0 means that the
 	// autoscaler keeps its own.
 	StabilizationSeconds int32 `json:"stabilizationSeconds,omitempty"`
+	// OffPeakMargin is [OffPeak.Margin]. 0 means that minReplicas is never lowered.
+	OffPeakMargin float64 `json:"offPeakMargin,omitempty"`
 	// Short is the number of minutes in which the demand is more than the capacity of the
 	// Ready pods.
 	Short int `json:"short"`
@@ -56,6 +58,11 @@ type Choice struct {
 	IdleCPU float64 `json:"idleCPU,omitempty"`
 	// Larger says what a larger budget would have bought. It is nil if that is hardly anything.
 	Larger *LargerBudget `json:"largerBudget,omitempty"`
+	// OffPeakMin is the lowest minimum that the outcomes with an off-peak margin were replayed with. It is 0
+	// if none was tried.
+	OffPeakMin int32 `json:"offPeakMin,omitempty"`
+	// OffPeakSaving is nil if the policy has an off-peak minimum, or if one would hardly save anything.
+	OffPeakSaving *OffPeakSaving `json:"offPeakSaving,omitempty"`
 	// Timetable is only in the choices of earlier releases. It is no longer used.
 	Timetable *Timetable `json:"timetable,omitempty"`
 	// Worse says how the component was worse off for a week than with its autoscaler alone,
@@ -66,12 +73,18 @@ type Choice struct {
 // WithoutLive returns the choice for a time without live floors.
 func (c *Choice) WithoutLive() *Choice {
 	floor := *cmp.Or(c.Fallback, &c.Alone)
-	return &Choice{Days: c.Days, Metric: c.Metric, PerPod: c.PerPod, Alone: c.Alone, Floor: floor, Best: floor, Reached: c.Reached, IdleCPU: c.IdleCPU, Larger: c.Larger, Worse: c.Worse}
+	return &Choice{Days: c.Days, Metric: c.Metric, PerPod: c.PerPod, Alone: c.Alone, Floor: floor, Best: floor, Reached: c.Reached, IdleCPU: c.IdleCPU, Larger: c.Larger, OffPeakMin: c.OffPeakMin, Worse: c.Worse}
 }
 
 // Explain says what the replay shows.
 func (c *Choice) Explain() string {
 	alone := fmt.Sprintf("In a simulation of the last %d days, the autoscaler alone had %s.", c.Days, c.Alone.counts())
+	if c.Floor.OffPeakMargin > 0 && c.Floor.Quantile == 0 {
+		return alone + fmt.Sprintf(" With the off-peak minimum, it had %s, for %s.", c.Floor.counts(), c.cost(&c.Floor))
+	}
+	if c.Floor.OffPeakMargin > 0 {
+		return alone + fmt.Sprintf(" With floors and the off-peak minimum, it had %s, for %s.", c.Floor.counts(), c.cost(&c.Floor))
+	}
 	if c.Floor.Quantile == 0 && c.Larger != nil {
 		return alone + " No floor within the budget would have been worth its extra pods."
 	}

@@ -225,6 +225,12 @@ type Decision struct {
 	Moves Moves `json:"moves,omitempty"`
 	// Live lets the controller raise the floor by the usage of the last minutes. It is nil if it may not.
 	Live *Live `json:"live,omitempty"`
+	// OffPeak is nil unless the policy has an off-peak minimum below its minReplicas. While it lowers the minimum, it
+	// takes the place of each planned floor that is not above that minReplicas.
+	OffPeak *OffPeak `json:"offPeak,omitempty"`
+	// Drainable is the fewest pods with which the PodDisruptionBudgets let a node be drained. It is 0 if none
+	// limits that number, or if they are unknown.
+	Drainable int32 `json:"drainable,omitempty"`
 	// MaxReplicas is the ceiling: the operator's own, unless a profile says
 	// otherwise.
 	MaxReplicas int32  `json:"maxReplicas"`

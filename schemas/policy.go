@@ -45,6 +45,9 @@ type Policy struct {
 	// leaves them. If MinReplicas is 0, the component may sleep.
 	MinReplicas int32 `json:"minReplicas"`
 	MaxReplicas int32 `json:"maxReplicas"`
+	// OffPeakMinReplicas is the lowest number that may take the place of MinReplicas in quiet hours: see
+	// [OffPeak]. With 0, none may.
+	OffPeakMinReplicas int32 `json:"offPeakMinReplicas,omitempty"`
 	// CPUUtilization and MemoryUtilization are the share of a pod's request that
 	// should be in use, as in the target of a HorizontalPodAutoscaler: 0.7 is
 	// 70 %.
@@ -225,6 +228,9 @@ func (p *Policy) Validate() error {
 	}
 	if p.MaxReplicas < 1 || p.MaxReplicas > MaxReplicas {
 		return Errorf(CodeInvalidConfig, "maxReplicas must be from 1 to %d, but is %d", MaxReplicas, p.MaxReplicas)
+	}
+	if p.OffPeakMinReplicas < 0 || p.OffPeakMinReplicas > MaxReplicas {
+		return Errorf(CodeInvalidConfig, "offPeakMinReplicas must be from 1 to %d, but is %d", MaxReplicas, p.OffPeakMinReplicas)
 	}
 	if p.MinReplicas > p.MaxReplicas {
 		return Errorf(CodeInvalidConfig, "minReplicas (%d) exceeds maxReplicas (%d)", p.MinReplicas, p.MaxReplicas)

@@ -89,7 +89,7 @@ func TestSettingsAreLaidOverAPolicy(t *testing.T) {
 // Each setting but the profile is a field of a policy, and of the same value.
 func TestTheSettingsOfAPolicyMakeThePolicy(t *testing.T) {
 	want := schemas.Policy{
-		Mode: schemas.Auto, MinReplicas: 2, MaxReplicas: 20, CPUUtilization: .57, MemoryUtilization: .58, PeakUtilization: 1.13,
+		Mode: schemas.Auto, MinReplicas: 2, OffPeakMinReplicas: 1, MaxReplicas: 20, CPUUtilization: .57, MemoryUtilization: .58, PeakUtilization: 1.13,
 		CPUUtilizationFrom: schemas.FromPolicy, MemoryUtilizationFrom: schemas.FromPolicy, PeakUtilizationFrom: schemas.FromPolicy,
 		Quantile: .29, QuantileFrom: schemas.FromPolicy, Protection: "strict", Tuning: schemas.TuningApply, MaxTarget: .85, LeadTime: 90 * time.Second, Hold: 10 * time.Minute, MaxStep: 4, CreateHPA: true,
 		Announced: schemas.Announcements{{Name: "sale", Times: 3}}, Budget: .3,

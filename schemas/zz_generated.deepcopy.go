@@ -94,6 +94,11 @@ func (in *Settings) DeepCopyInto(out *Settings) {
 		*out = new(int32)
 		**out = **in
 	}
+	if in.OffPeakMinReplicas != nil {
+		in, out := &in.OffPeakMinReplicas, &out.OffPeakMinReplicas
+		*out = new(int32)
+		**out = **in
+	}
 	if in.MaxReplicas != nil {
 		in, out := &in.MaxReplicas, &out.MaxReplicas
 		*out = new(int32)

@@ -124,6 +124,8 @@ type Policy struct {
 	MemoryUtilization float64      `json:"memoryUtilization" doc:"The target memory usage of a pod that floors are computed for, in percent of its request"`
 	PeakUtilization   float64      `json:"peakUtilization" doc:"The capacity of a pod: the highest usage at which it serves well, in percent of its request"`
 
+	OffPeakMinReplicas int32 `json:"offPeakMinReplicas,omitempty" doc:"The lowest number to which self-scaling may lower minReplicas in quiet hours; absent if it never lowers it"`
+
 	CPULimit float64 `json:"cpuLimit,omitempty" doc:"The CPU limit of a pod, in percent of its request; absent if it has none"`
 	Capacity string  `json:"capacity,omitempty" doc:"The CPU usage that a pod is assumed to serve, and why" example:"100 % of its request, as you have stated"`
 
@@ -165,7 +167,7 @@ func NewComponentID(id schemas.ComponentID) ComponentID { return ComponentID(id)
 // NewPolicy returns a policy for the REST interface.
 func NewPolicy(p *schemas.Policy) Policy {
 	return Policy{
-		Mode: p.Mode, MinReplicas: p.MinReplicas, MaxReplicas: p.MaxReplicas,
+		Mode: p.Mode, MinReplicas: p.MinReplicas, MaxReplicas: p.MaxReplicas, OffPeakMinReplicas: p.OffPeakMinReplicas,
 		CPUUtilization: percent(p.CPUUtilization), MemoryUtilization: percent(p.MemoryUtilization), PeakUtilization: percent(p.PeakUtilization),
 		CPUUtilizationFrom: p.CPUUtilizationFrom, MemoryUtilizationFrom: p.MemoryUtilizationFrom, PeakUtilizationFrom: p.PeakUtilizationFrom,
 		Quantile: percent(p.Quantile), QuantileFrom: p.QuantileFrom, Protection: p.Protection, Budget: percent(p.Budget), Tuning: p.Tuning, MaxTarget: percent(p.MaxTarget), TunedTarget: percent(p.TunedTarget), TunedWindow: p.TunedWindow,

@@ -32,6 +32,8 @@ type Decision struct {
 	MinReplicas      int32                  `json:"minReplicas" doc:"The highest planned floor until the next decision, in replicas. Without a usable forecast, it is your own minReplicas"`
 	Moves            []Move                 `json:"moves,omitempty" doc:"The floors until the decision expires, the earliest first, if the controller changes the floor between runs"`
 	Live             *Live                  `json:"live,omitempty" doc:"The terms of real-time floors; absent unless the controller may raise the floor from the latest usage"`
+	OffPeak          *OffPeak               `json:"offPeak,omitempty" doc:"Whether minReplicas is lowered, and why; absent unless the policy has an offPeakMinReplicas below its minReplicas"`
+	Drainable        int32                  `json:"drainable,omitempty" doc:"The fewest pods with which the PodDisruptionBudgets let a node be drained; absent if none limits that number, or if they are unknown"`
 	Memory           *PodMemory             `json:"memory,omitempty" doc:"How much of the memory usage depends on the load; absent if the floor does not depend on memory, or if the number of pods is unknown"`
 	Plateau          *Plateau               `json:"plateau,omitempty" doc:"Present while your own CPU target is restored, because the pods' usage stayed flat under a higher one, as if they could not use more"`
 	Shortage         *Shortage              `json:"shortage,omitempty" doc:"Present if the forecast of the next day needs more pods than maxReplicas"`
@@ -134,6 +136,17 @@ type Live struct {
 	Models      uint64  `json:"models,omitempty" doc:"The number of the accepted models whose trained weights are in use; absent if the pretrained ones are"`
 }
 
+// OffPeak says whether a decision lowers minReplicas.
+type OffPeak struct {
+	MinReplicas int32     `json:"minReplicas,omitempty" doc:"The number that takes the place of your minReplicas; absent if that is not lowered"`
+	Until       time.Time `json:"until,omitzero" required:"false" doc:"The time at which your minReplicas is restored, unless a run lowers it again"`
+	Usage       float64   `json:"usage,omitempty" doc:"The highest load of the last hour and of this time on the last seven days, in cores or in the unit of the metric"`
+	Margin      float64   `json:"margin,omitempty" doc:"The multiple of that load that the pods must be able to serve. The nightly tuning chooses it"`
+	PerPod      float64   `json:"perPod,omitempty" doc:"The load that one pod serves"`
+	Metric      string    `json:"metric,omitempty" doc:"The name of the load; absent for the CPU usage"`
+	Message     string    `json:"message" doc:"Why minReplicas is lowered, or why it is not"`
+}
+
 // LiveFloor is a floor from the usage of the last minutes.
 type LiveFloor struct {
 	Replicas int32  `json:"replicas" doc:"The number of replicas; 0 if there is no real-time floor at present"`
@@ -183,6 +196,7 @@ func NewDecision(d *schemas.Decision) Decision {
 	w := Decision{
 		Component: ComponentID(d.Component), Time: d.Time, Run: d.Run, Policy: &policy, Profile: d.Profile, Formula: string(d.Formula), Model: d.Model,
 		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau), Shortage: (*Shortage)(d.Shortage), Incidents: d.Incidents, IdleCPU: d.IdleCPU,
+		OffPeak: (*OffPeak)(d.OffPeak), Drainable: d.Drainable,
 		From: d.From, To: d.To, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince,
 		MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Reason: d.Reason, Message: d.Message, Expires: d.Expires, Applied: d.Applied, Pending: d.Pending, HeldUntil: d.HeldUntil, Replay: d.Replay, Advice: d.Advice, AdviceCommand: d.AdviceCommand,
 	}

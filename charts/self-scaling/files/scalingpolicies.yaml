@@ -66,6 +66,12 @@ spec:
                 format: int32
                 minimum: 1
                 maximum: 100000
+              offPeakMinReplicas:
+                description: "The lowest number to which self-scaling may lower your minReplicas in quiet hours. Your value is back before the load returns, and whenever there is a doubt. The nightly tuning lowers it only as far as that adds no bad minutes. If every part of self-scaling stops at night, the autoscaler scales from the lowered value until your next deployment or selfscale release. By default, minReplicas is never lowered."
+                type: integer
+                format: int32
+                minimum: 1
+                maximum: 100000
               maxReplicas:
                 description: "The upper bound of the floor, in replicas. It does not change your own autoscaler, which can still scale up to its own maxReplicas. The default is the maxReplicas of that autoscaler, or 10."
                 type: integer
@@ -277,6 +283,12 @@ spec:
                       enum: ["Off", "Shadow", "Auto", false]
                     minReplicas:
                       description: "The lower bound of the floor, in replicas. The default is the minReplicas of your own autoscaler, or 1."
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 100000
+                    offPeakMinReplicas:
+                      description: "The lowest number to which self-scaling may lower your minReplicas in quiet hours. Your value is back before the load returns, and whenever there is a doubt. The nightly tuning lowers it only as far as that adds no bad minutes. If every part of self-scaling stops at night, the autoscaler scales from the lowered value until your next deployment or selfscale release. By default, minReplicas is never lowered."
                       type: integer
                       format: int32
                       minimum: 1

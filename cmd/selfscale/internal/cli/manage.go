@@ -233,7 +233,7 @@ func policyFlag(s schemas.Setting) string {
 		upper = unicode.IsUpper(r)
 		name.WriteRune(unicode.ToLower(r))
 	}
-	return cmp.Or(runFlag(s), name.String())
+	return cmp.Or(runFlag(s), s.Tag.Get("policyFlag"), name.String())
 }
 
 // resettable returns the names that --reset takes.
