@@ -127,7 +127,11 @@ func (r *Review) look() ([]sight, error) {
 		work = *p.Learned
 	}
 	history := minute.NewHistory(trace.Start, trace.Values, ahead)
-	learner := minute.NewLearner(minute.NewHistory(work.Start, work.Values, ahead), minute.Backpropagation())
+	learned := history // which then computes its patterns once
+	if p.Learned != nil || p.Followed != nil || p.Measured != nil {
+		learned = minute.NewHistory(work.Start, work.Values, ahead)
+	}
+	learner := minute.NewLearner(learned, minute.Backpropagation())
 	var model minute.Model
 	var forecaster live.Forecaster
 	var allowed *schemas.Live

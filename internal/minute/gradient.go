@@ -32,13 +32,20 @@ var levels, levelWeights = func() (levels, weights [numLevels]float32) {
 
 // Loss returns the mean of the weighted pinball loss over some examples and all levels.
 func Loss(w *Weights, examples []*Example) float64 {
-	var first, second [units]float32
+	var features [together * NumFeatures]float32
+	var first, second [together * units]float32
+	var out [together * numLevels]float32
 	sum := 0.
-	for _, e := range examples {
-		out := w.forward(&e.Features, first[:], second[:])
-		for i, q := range quantilesOf(&out) {
-			miss := e.Actual - q
-			sum += float64(levelWeights[i] * max(levels[i]*miss, (levels[i]-1)*miss))
+	for some := range slices.Chunk(examples, together) {
+		for k, e := range some {
+			copy(features[k*NumFeatures:], e.Features[:])
+		}
+		w.forward(features[:], first[:], second[:], out[:])
+		for k, e := range some {
+			for i, q := range quantilesOf((*[numLevels]float32)(out[k*numLevels:])) {
+				miss := e.Actual - q
+				sum += float64(levelWeights[i] * max(levels[i]*miss, (levels[i]-1)*miss))
+			}
 		}
 	}
 	return sum / float64(len(examples)*numLevels)
@@ -51,14 +58,15 @@ func Backpropagation() Gradient { return new(backpropagation).compute }
 // backpropagation has the values of each layer for a batch, and the derivatives of the loss by them.
 type backpropagation struct {
 	first, second, byFirst, bySecond [BatchSize * units]float32
-	byOutput                         [BatchSize * numLevels]float32
+	output, byOutput                 [BatchSize * numLevels]float32
 }
 
 func (b *backpropagation) compute(weights, features, actual, gradient []float32) error {
 	w := (*Weights)(weights)
+	w.forward(features, b.first[:], b.second[:], b.output[:])
 	for k, y := range actual {
-		out := w.forward((*[NumFeatures]float32)(features[k*NumFeatures:]), b.first[k*units:][:units], b.second[k*units:][:units])
-		quantiles, sum := quantilesOf(&out), float32(0)
+		out := (*[numLevels]float32)(b.output[k*numLevels:])
+		quantiles, sum := quantilesOf(out), float32(0)
 		for i := numLevels - 1; i >= 0; i-- {
 			slope := -levels[i]
 			if y < quantiles[i] {
@@ -90,20 +98,16 @@ func passBack(layer, inputs, byOutputs, byInputs []float32) {
 		}
 	}
 	clear(byInputs)
-	for k := range BatchSize {
-		multiply(byInputs[k*units:][:units], byOutputs[k*width:], 1, transposed[:], units, width)
-	}
-	for i, v := range inputs {
-		active := uint32(-int32(math.Float32bits(v)) >> 31) // all ones unless v is 0
-		byInputs[i] = math.Float32frombits(math.Float32bits(byInputs[i]) & active)
-	}
+	multiplyRows(byInputs, units, byOutputs, width, 1, transposed[:], width)
+	keepPositive(byInputs, inputs)
 }
 
 // addGradient adds the derivatives by the weights and the bias of a layer.
 func addGradient(layer, inputs, byOutputs []float32) {
 	rows, width := len(inputs)/BatchSize, len(byOutputs)/BatchSize
-	for i := range rows {
-		multiply(layer[i*width:][:width], inputs[i:], rows, byOutputs, width, BatchSize)
+	const part = BatchSize / 4 // which fits into the fastest cache
+	for k := 0; k < BatchSize; k += part {
+		multiplyRows(layer[:rows*width], width, inputs[k*rows:], 1, rows, byOutputs[k*width:], part)
 	}
 	multiply(layer[rows*width:], []float32{1}, 0, byOutputs, width, BatchSize)
 }

@@ -27,12 +27,13 @@ type History struct {
 	ahead    int
 	rises    []float32 // of the minutes that have been asked for; 0 stands for the others
 	periods  map[int]period
+	quarters map[int]*quarter // by their first minutes
 }
 
 // NewHistory returns the history of some readings, of which an unknown one is NaN. Its patterns are for
 // forecasts that look some minutes ahead.
 func NewHistory(start time.Time, readings []float64, ahead int) *History {
-	return &History{start: start, readings: readings, ahead: ahead, rises: make([]float32, len(readings)), periods: map[int]period{}}
+	return &History{start: start, readings: readings, ahead: ahead, rises: make([]float32, len(readings)), periods: map[int]period{}, quarters: map[int]*quarter{}}
 }
 
 // reading returns that of a minute, or NaN.
@@ -96,25 +97,20 @@ func (h *History) Pattern(end time.Time) *schemas.Pattern {
 	cycle := h.periodAt(int(end.Truncate(day*time.Minute).Sub(h.start) / time.Minute))
 	var rows [numRows][hour]float32
 	days := 0
+	for i := 0; i < hour; i += quarterMinutes {
+		q := h.quarterAt(now + i)
+		for row := range rows {
+			copy(rows[row][i:], q.rows[row][:])
+		}
+		days += q.days
+	}
 	for i := range hour {
-		rows[recentMean][i], rows[recentSize][i], rows[longMean][i], rows[longSize][i] = h.earlierHours(now + i)
-
 		var cycles few
 		last := now + i - (i/cycle.minutes+1)*cycle.minutes
 		for k := range 3 {
 			cycles.add(h.rise(last - k*cycle.minutes))
 		}
 		rows[lastCycle][i], rows[medianCycle][i] = h.rise(last), cycles.median()
-
-		var rises, loads few
-		for d := 1; d <= patternDays; d++ {
-			rises.add(h.rise(now + i - d*day))
-			loads.add(h.reading(now + i - d*day))
-		}
-		rows[medianDay][i], rows[secondDay][i], rows[highestDay][i] = rises.median(), rises.at(rises.n-2), rises.at(rises.n-1)
-		rows[yesterday][i], rows[lastWeek][i] = or(h.rise(now+i-day), rises.median()), or(h.rise(now+i-patternDays*day), rises.median())
-		rows[medianLoad][i] = loads.median()
-		days += rises.n
 	}
 	// The load is stored as its distance from the hour's mean, which needs fewer digits.
 	sum, known := float32(0), float32(0)
@@ -131,6 +127,40 @@ func (h *History) Pattern(end time.Time) *schemas.Pattern {
 		p.Rows = append(p.Rows, encodeRow(&rows[i]))
 	}
 	return p
+}
+
+const quarterMinutes = hour / 4
+
+// quarter has the rows about earlier hours and days for a quarter of an hour. They are the same in each
+// pattern that has these minutes, so a replay computes them once.
+type quarter struct {
+	rows [numRows][quarterMinutes]float32
+	days int // the earlier days that are known, added up over the minutes
+}
+
+// quarterAt returns the quarter that begins in a minute.
+func (h *History) quarterAt(first int) *quarter {
+	if q := h.quarters[first]; q != nil {
+		return q
+	}
+	q := &quarter{}
+	rows := &q.rows
+	for i := range quarterMinutes {
+		now := first + i
+		rows[recentMean][i], rows[recentSize][i], rows[longMean][i], rows[longSize][i] = h.earlierHours(now)
+
+		var rises, loads few
+		for d := 1; d <= patternDays; d++ {
+			rises.add(h.rise(now - d*day))
+			loads.add(h.reading(now - d*day))
+		}
+		rows[medianDay][i], rows[secondDay][i], rows[highestDay][i] = rises.median(), rises.at(rises.n-2), rises.at(rises.n-1)
+		rows[yesterday][i], rows[lastWeek][i] = or(h.rise(now-day), rises.median()), or(h.rise(now-patternDays*day), rises.median())
+		rows[medianLoad][i] = loads.median()
+		q.days += rises.n
+	}
+	h.quarters[first] = q
+	return q
 }
 
 func or(v, other float32) float32 {

@@ -123,7 +123,8 @@ func TestQuantilesAreExceededAsOftenAsTheySay(t *testing.T) {
 	for _, trace := range all {
 		examples, _ := NewLearner(NewHistory(trace.Start, trace.Values, ahead), nil).week(trace.End())
 		for _, e := range examples {
-			out := Pretrained().forward(&e.Features, first[:], second[:])
+			var out [numLevels]float32
+			Pretrained().forward(e.Features[:], first[:], second[:], out[:])
 			for i, q := range quantilesOf(&out) {
 				if e.Actual > q {
 					above[i]++
@@ -163,6 +164,26 @@ func TestEachProcessorMultipliesAlike(t *testing.T) {
 		if near := cmpopts.EquateApprox(0, 1e-4); !cmp.Equal(want, got, near) || !cmp.Equal(want, portable, near) {
 			t.Fatalf("%d rows of %d columns give %v and %v, want %v", n, columns, got, portable, want)
 		}
+	}
+}
+
+func TestAGradientIsTheSameWithoutAVX(t *testing.T) {
+	random := rand.New(rand.NewPCG(2, 1))
+	features, actual := make([]float32, BatchSize*NumFeatures), make([]float32, BatchSize)
+	for i := range features {
+		features[i] = float32(random.NormFloat64())
+	}
+	gradient := func() (out Weights) {
+		if err := Backpropagation()(Pretrained()[:], features, actual, out[:]); err != nil {
+			t.Fatal(err)
+		}
+		return out
+	}
+	got := gradient()
+	defer func(was bool) { accelerated = was }(accelerated)
+	accelerated = false
+	if want := gradient(); !cmp.Equal(want[:], got[:], cmpopts.EquateApprox(0, 1e-6)) || want == (Weights{}) {
+		t.Error("the two gradients differ, or are 0")
 	}
 }
 

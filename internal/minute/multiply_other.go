@@ -2,6 +2,9 @@
 
 package minute
 
-func multiplyFastest(out, x []float32, xStride int, m []float32, mStride, n int) {
-	multiplyPortable(out, x, xStride, m, mStride, n)
-}
+// accelerated says that the versions for AVX can run. The functions below are never called.
+var accelerated = false
+
+func multiplyAVX(*float32, int, *float32, int, *float32, int, int)     {}
+func multiplyFourAVX(*float32, int, *float32, int, int, *float32, int) {}
+func keepPositiveAVX(*float32, *float32, int)                          {}

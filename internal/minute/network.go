@@ -50,33 +50,30 @@ var Pretrained = sync.OnceValue(func() *Weights {
 // Forecast returns the quantiles of the load for an input.
 func (w *Weights) Forecast(in *Input) (q nowcast.Quantiles) {
 	var first, second [units]float32
-	out := w.forward(&in.Features, first[:], second[:])
+	var out [numLevels]float32
+	w.forward(in.Features[:], first[:], second[:], out[:])
 	for i, v := range quantilesOf(&out) {
 		q[i] = in.decode(v)
 	}
 	return q
 }
 
-// forward returns the output, and leaves the values of the hidden layers in first and second.
-func (w *Weights) forward(features *[NumFeatures]float32, first, second []float32) (out [numLevels]float32) {
-	apply(w[:secondLayer], features[:], first)
-	apply(w[secondLayer:outputLayer], rectify(first), second)
-	apply(w[outputLayer:], rectify(second), out[:])
-	return out
+// forward computes the hidden layers and the output, each with a row for each row of the features.
+func (w *Weights) forward(features, first, second, out []float32) {
+	apply(w[:secondLayer], features, first, units)
+	keepPositive(first, first)
+	apply(w[secondLayer:outputLayer], first, second, units)
+	keepPositive(second, second)
+	apply(w[outputLayer:], second, out, numLevels)
 }
 
-func apply(layer, x, out []float32) {
-	copy(out, layer[len(x)*len(out):])
-	multiply(out, x, 1, layer, len(out), len(x))
-}
-
-// rectify sets the negative values to 0. A branch here would be mispredicted half of the time.
-func rectify(x []float32) []float32 {
-	for i, v := range x {
-		bits := math.Float32bits(v)
-		x[i] = math.Float32frombits(bits &^ uint32(int32(bits)>>31))
+// apply computes a layer of some width for each row of x.
+func apply(layer, x, out []float32, width int) {
+	inputs := len(layer)/width - 1
+	for filled := copy(out, layer[inputs*width:]); filled < len(out); { // the bias
+		filled += copy(out[filled:], out[:filled])
 	}
-	return x
+	multiplyRows(out, width, x, inputs, 1, layer, inputs)
 }
 
 func quantilesOf(out *[numLevels]float32) (q [numLevels]float32) {
