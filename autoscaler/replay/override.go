@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -15,6 +16,10 @@ type Override struct {
 	// Suspended is called after each minute, unless it is nil. While it reports true, the autoscaler has
 	// its own CPU target and its own window.
 	Suspended func(*Minute) bool
+	// Minimum is called for each minute in turn, unless it is nil. It returns the off-peak minimum, or 0. That takes
+	// the place of the workload's own minReplicas, and of each planned floor up to it. A lower one holds from the
+	// beginning of the minute, and a higher one from [LiveDelay] on.
+	Minimum func(minute int) int32
 }
 
 // apply returns a copy of a workload with the settings.
@@ -27,6 +32,14 @@ func (o *Override) apply(own *Workload) *Workload {
 		w.StabilizeDown(o.Window)
 	}
 	return &w
+}
+
+// minimum returns the minReplicas of a minute without floors.
+func (o *Override) minimum(minute int, own int32) int32 {
+	if o.Minimum == nil {
+		return own
+	}
+	return min(own, cmp.Or(o.Minimum(minute), own))
 }
 
 // configure gives a running autoscaler the CPU target and the behavior of a workload.

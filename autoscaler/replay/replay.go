@@ -377,15 +377,21 @@ func RunFunc(c Config, own *Workload, o Override, start time.Time, minutes int, 
 	}
 	suspended := false
 	var held int32
+	least := w.MinReplicas
 	var pace floor.Pace
 	limit := ScaleUpLimit(w.Behavior)
 	for i := range minutes {
 		planned, live := floors(i)
-		planned = min(max(planned, w.MinReplicas), w.MaxReplicas)
-		early, late := floor.Higher(planned, held, w.MaxReplicas), floor.Higher(planned, live, w.MaxReplicas)
-		if limit != nil {
-			early = pace.Step(limit, m.spec.MinReplicas, early, m.replicas, m.Now())
-			late = pace.Step(limit, early, late, m.replicas, m.Now().Add(LiveDelay))
+		if planned <= w.MinReplicas {
+			planned = 0
+		}
+		planned = min(planned, w.MaxReplicas)
+		before := least
+		least = o.minimum(i, w.MinReplicas)
+		early, late := floor.Higher(max(planned, min(before, least)), held, w.MaxReplicas), floor.Higher(max(planned, least), live, w.MaxReplicas)
+		if limit != nil { // the way back to the workload's own minReplicas has no limit
+			early = pace.Step(limit, max(m.spec.MinReplicas, w.MinReplicas), early, m.replicas, m.Now())
+			late = pace.Step(limit, max(early, w.MinReplicas), late, m.replicas, m.Now().Add(LiveDelay))
 		}
 		m.spec.MinReplicas, held = early, live
 		minute := m.next(late)

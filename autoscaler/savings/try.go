@@ -102,6 +102,9 @@ func (way *Way) past(w *Workload, to time.Time) *tuning.Past {
 	if p := way.Policy; p != nil {
 		past.MaxTarget, past.Live = p.MaxTarget, past.Live && !replicas.Paced(p)
 		past.Budget = cmp.Or(p.Budget, past.Budget)
+		if p.OffPeakMinReplicas > 0 {
+			past.OffPeakMin = max(p.OffPeakMinReplicas, w.FewestReplicas)
+		}
 	}
 	return past
 }

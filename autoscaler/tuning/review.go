@@ -21,10 +21,11 @@ type setting struct {
 	stabilization    time.Duration
 	live             Price   // of live floors, 0 for none
 	budget           float64 // 0 for that of the past
+	offPeak          float64 // the margin of an off-peak minimum, 0 for none
 }
 
 func settingOf(o *schemas.Outcome) setting {
-	return setting{quantile: o.Quantile, target: o.Target, stabilization: time.Duration(o.StabilizationSeconds) * time.Second, live: Price(o.LivePrice)}
+	return setting{quantile: o.Quantile, target: o.Target, stabilization: time.Duration(o.StabilizationSeconds) * time.Second, live: Price(o.LivePrice), offPeak: o.OffPeakMargin}
 }
 
 // Review replays some days of a component, once for each setting that is asked for. It makes
@@ -48,6 +49,7 @@ type made struct {
 	floors    map[setting][]int32
 	sights    []sight
 	perPod    []float64 // cores, in each minute
+	quiet     []float64 // see [Review.quietLoads]
 }
 
 // Review returns a review of the days from the beginning of a UTC day to the end of what is
@@ -135,7 +137,9 @@ func (r *Review) under(s setting, scheduled []int32, each func(*replay.Minute)) 
 		spent.note(minute, lowerPrice)
 		return cheaper[minute]
 	}
-	_, err = replay.RunFunc(replay.Config{}, &w, r.override(s), r.start, len(planned), func(minute int) (int32, int32) {
+	override := r.override(s)
+	override.Minimum = r.minimums(s, scheduled)
+	_, err = replay.RunFunc(replay.Config{}, &w, override, r.start, len(planned), func(minute int) (int32, int32) {
 		now = minute
 		if math.IsNaN(counted[now]) {
 			return scheduled[now], 0
@@ -188,7 +192,7 @@ func (r *Review) outcome(s setting, end time.Time) (schemas.Outcome, error) {
 		sum.Add(d)
 	}
 	return schemas.Outcome{
-		Quantile: s.quantile, LivePrice: float64(s.live), Target: s.target, StabilizationSeconds: int32(s.stabilization / time.Second),
+		Quantile: s.quantile, LivePrice: float64(s.live), Target: s.target, StabilizationSeconds: int32(s.stabilization / time.Second), OffPeakMargin: s.offPeak,
 		Short: sum.UnderProvisionedMinutes, Hot: sum.HotMinutes, Hours: sum.ReplicaHours(), Starts: sum.Starts,
 	}, nil
 }

@@ -241,6 +241,7 @@ func choose(d *schemas.Decision, h *schemas.History, week *measured, before *sch
 		past.Followed = &replay.Trace{Start: start, Values: learned.Readings(&week.followed, start, ignored, h.Series[schemas.Custom])}
 		past.Learned = &replay.Trace{Start: start, Values: learned.Readings(&week.learned, start, ignored, h.Series[schemas.Custom])}
 	}
+	past.allowOffPeak(d)
 	c, ok, err := past.Choose(PriceOf(p.Protection))
 	if !ok {
 		return nil, err

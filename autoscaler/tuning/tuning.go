@@ -107,6 +107,8 @@ type Past struct {
 	PeakUtilization float64
 	// MaxTarget is the highest target of the autoscaler that may be advised: 80 % where it is 0.
 	MaxTarget float64
+	// OffPeakMin is the lowest number to which minReplicas may be lowered in quiet hours. With 0, it is not lowered.
+	OffPeakMin int32
 	// Live means that the controller may compute live floors for the component, see package live.
 	Live bool
 	// LeadTime is the time by which floors are early. 0 means the time that pods need to start.
@@ -127,6 +129,9 @@ type Past struct {
 	Before *schemas.Choice
 	// Weights are those of the network that forecasts.
 	Weights *network.Weights
+
+	// suggestsFor is the policy, if it has no off-peak minimum and OffPeakMin is only tried.
+	suggestsFor *schemas.Policy
 }
 
 // Choose returns the best way to scale the component. It reports false if less than a week is
@@ -186,6 +191,17 @@ func (r *Review) Walk(price Price) ([]Day, error) {
 // choose returns the best way to scale the component from an instant on, as the week before
 // shows. Before is the choice of the day before, or nil.
 func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (schemas.Choice, error) {
+	c, err := r.chooseAbove(end, price, before)
+	if err != nil {
+		return c, err
+	}
+	s := search{review: r, end: end, alone: c.Alone, price: price}
+	err = s.lower(&c)
+	return c, err
+}
+
+// chooseAbove is [Review.choose] without an off-peak minimum.
+func (r *Review) chooseAbove(end time.Time, price Price, before *schemas.Choice) (schemas.Choice, error) {
 	own := r.past.own()
 	alone, err := r.outcome(own, end)
 	if err != nil {
@@ -217,7 +233,7 @@ func (r *Review) choose(end time.Time, price Price, before *schemas.Choice) (sch
 	}
 	// The autoscaler keeps what it has been given, unless something else is clearly better.
 	kept := settingOf(&before.Best)
-	kept.quantile, kept.live = 0, 0
+	kept.quantile, kept.live, kept.offPeak = 0, 0, 0
 	if slices.Contains(others, kept) {
 		last, err := s.affordable(alone, []setting{kept})
 		if err != nil {

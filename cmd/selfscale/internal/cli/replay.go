@@ -24,7 +24,9 @@ type ReplayOptions struct {
 	// Targets are target CPU utilizations to try, in percent.
 	Targets []int
 	// Quantile is that of all floors, in percent, or 0 for the best of each day.
-	Quantile   int
+	Quantile int
+	// OffPeakMin is an off-peak minimum to try, or 0.
+	OffPeakMin int32
 	Protection string
 	Output     string // TableOutput, CSVOutput or JSONOutput
 	Plot       string // file for a chart, or ""
@@ -79,6 +81,12 @@ best ones are at the lower left.`,
 			if o.Quantile < 0 || o.Quantile > 99 {
 				return usagef(cmd, "--quantile must be from 1 to 99, but is %d", o.Quantile)
 			}
+			if cmd.Flags().Changed("off-peak-min") && (o.OffPeakMin < 1 || o.OffPeakMin > schemas.MaxReplicas) {
+				return usagef(cmd, "--off-peak-min must be from 1 to %d, but is %d", schemas.MaxReplicas, o.OffPeakMin)
+			}
+			if o.OffPeakMin > 0 && o.Quantile > 0 {
+				return usagef(cmd, "--off-peak-min needs the nightly tuning, which --quantile turns off: leave one of them out")
+			}
 			if err := checkProtection(cmd, o.Protection); err != nil {
 				return err
 			}
@@ -97,6 +105,7 @@ best ones are at the lower left.`,
 	flags.StringVar(&against, "against", "", "`file` with another ScalingPolicy to try")
 	flags.StringVar(&targets, "target", "", "target CPU `utilizations` to try, in percent, such as 75 or 60..90")
 	flags.IntVar(&o.Quantile, "quantile", 0, "quantile of the forecast that floors cover, in percent (default: the best of each day)")
+	flags.Int32Var(&o.OffPeakMin, "off-peak-min", 0, "also try self-scaling with this offPeakMinReplicas: the lowest `number` to which it may lower minReplicas in quiet hours")
 	flags.StringVar(&o.Plot, "plot", "", "`file` for a chart of all ways, .png or .svg")
 	registerOutput(cmd, &o.Output, reportForms)
 	registerProtection(cmd, &o.Protection)

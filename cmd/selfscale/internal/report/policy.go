@@ -13,7 +13,7 @@ import (
 
 // replayedSettings are those of a policy that a replay follows. All others, also future ones, are
 // named as left out.
-var replayedSettings = []string{"mode", "minReplicas", "maxReplicas", "cpuUtilization", "peakUtilization", "quantile", "protection", "budget", "tuning", "maxTarget", "leadTime", "announced"}
+var replayedSettings = []string{"mode", "minReplicas", "offPeakMinReplicas", "maxReplicas", "cpuUtilization", "peakUtilization", "quantile", "protection", "budget", "tuning", "maxTarget", "leadTime", "announced"}
 
 // caveats returns notes on what the replay of a policy leaves out, from the first judged day on.
 func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
@@ -31,7 +31,7 @@ func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
 		}
 	}
 	var left []string
-	quantile, tunes := false, false
+	quantile, tunes, lowers := false, false, false
 	for _, s := range all {
 		for i, setting := range schemas.AllSettings() {
 			if !reflect.ValueOf(s).Field(i).IsZero() && !slices.Contains(replayedSettings, setting.Name) && !slices.Contains(left, setting.Name) {
@@ -46,6 +46,7 @@ func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
 		if s.Mode != nil && *s.Mode == schemas.Shadow {
 			note("mode Shadow is simulated as Auto")
 		}
+		lowers = lowers || s.OffPeakMinReplicas != nil
 		if s.PeakUtilization != nil {
 			note("its bad minutes are those above its own peakUtilization")
 		}
@@ -53,6 +54,9 @@ func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
 	}
 	if quantile && tunes {
 		left = append(left, "tuning where there is a quantile")
+	}
+	if quantile && lowers {
+		left = append(left, "offPeakMinReplicas where there is a quantile")
 	}
 	if left != nil {
 		note("the simulation leaves out %s", strings.Join(left, ", "))

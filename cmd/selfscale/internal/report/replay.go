@@ -166,7 +166,13 @@ func waysOf(o *cli.ReplayOptions) []tried {
 		with.Target = float64(t) / 100
 		out = append(out, tried{fmt.Sprintf("HPA at %d %%", t), always(savings.Way{Target: with.Target})}, tried{fmt.Sprintf("self-scaling, HPA at %d %%", t), always(with)})
 	}
-	if len(o.Policies)+len(o.Targets) > 0 {
+	if o.OffPeakMin > 0 {
+		policy, lowered := schemas.DefaultPolicy(), ours
+		policy.OffPeakMinReplicas = o.OffPeakMin
+		lowered.Policy = &policy
+		out = append(out, tried{"self-scaling", always(ours)}, tried{fmt.Sprintf("self-scaling, off-peak minimum %d", o.OffPeakMin), always(lowered)})
+	}
+	if len(out) > 1 {
 		return out
 	}
 	return append(out,
