@@ -10,6 +10,9 @@ import (
 const (
 	FromTarget = "headroom of the target" // the user keeps the pods this far below it
 	FromLimit  = "CPU limit"              // the pods cannot use more
+	FromMisses = "misses of the SLO"      // they gather above it
+	FromHeld   = "SLO that has held"      // it has held up to there
+	FromTrial  = "trial under the SLO"    // it is what the next step of the target assumes
 )
 
 // Capacity is what one pod serves of a resource. A minute in which the demand is more than the
@@ -17,7 +20,7 @@ const (
 type Capacity struct {
 	// Share is the share of the request.
 	Share float64
-	// From is [FromPolicy], [FromTarget], [FromLimit], or [FromDefault] for the request itself.
+	// From is [FromPolicy], [FromTarget], [FromLimit], [FromDefault] for the request itself, or [Policy.SLOCapacityFrom].
 	From string
 }
 
@@ -31,12 +34,18 @@ func (c Capacity) String() string {
 		why = "judging by the target of its autoscaler"
 	case FromLimit:
 		why = "where it reaches its CPU limit"
+	case FromMisses:
+		why = "above which it was measured to miss its SLO"
+	case FromHeld:
+		why = "up to which its SLO was measured to hold"
+	case FromTrial:
+		why = "which is assumed for the next step of its target, while its SLO is watched"
 	}
 	return fmt.Sprintf("%.0f %% of its request, %s", 100*c.Share, why)
 }
 
-// Capacity returns the capacity of a pod: the stated peakUtilization, or else what the target
-// suggests. For CPU it ends at the limit.
+// Capacity returns the capacity of a pod: the stated peakUtilization, or else what the SLO has shown, or else what
+// the target suggests. For CPU it ends at the limit.
 func (p *Policy) Capacity(r Resource) Capacity {
 	c := Capacity{1, FromDefault}
 	switch {
@@ -44,6 +53,8 @@ func (p *Policy) Capacity(r Resource) Capacity {
 		return Capacity{1, FromFormula}
 	case p.StatesCapacity():
 		c = Capacity{p.PeakUtilization, FromPolicy}
+	case r == CPU && p.SLOCapacity > 0:
+		c = Capacity{p.SLOCapacity, p.SLOCapacityFrom}
 	case r == Memory && p.MemoryUtilization > 1:
 		c = Capacity{p.MemoryUtilization, FromTarget}
 	case r == CPU && suggested(p.CPUUtilization) != 1:

@@ -54,6 +54,15 @@ type Choice struct {
 	Fallback *Outcome `json:"fallback,omitempty"`
 	// Reached is the highest usage that warm pods were seen at. An advised target stays below it.
 	Reached Level `json:"reached,omitzero"`
+	// Condition says what Best assumes of a pod, as in "if a pod serves well up to 88 % of its request". It is
+	// empty unless Best has a raised target.
+	Condition string `json:"condition,omitempty"`
+	// Ceiling is [Policy.CPUCeiling].
+	Ceiling float64 `json:"ceiling,omitempty"`
+	// Cap is the cores of a pod at its CPU limit or its ceiling, if the pods were often there. Otherwise it is 0.
+	Cap float64 `json:"cap,omitempty"`
+	// Futile is not nil while the component has no floors, because they did not help under that cap.
+	Futile *Futility `json:"futile,omitempty"`
 	// IdleCPU is the cores that a pod was seen to use without load.
 	IdleCPU float64 `json:"idleCPU,omitempty"`
 	// Larger says what a larger budget would have bought. It is nil if that is hardly anything.
@@ -110,6 +119,9 @@ func (c *Choice) Advice(autoscaler string) string {
 		return ""
 	}
 	advice := fmt.Sprintf("Recommendation: %s. With that, the simulation had %s, for %s.", strings.Join(settings, " and "), c.Best.counts(), c.cost(&c.Best))
+	if c.Condition != "" && c.Best.Target != c.Floor.Target {
+		advice += " That holds " + c.Condition + "."
+	}
 	if NeedsFloors(c.Best.StabilizationSeconds) {
 		return advice + " Do not copy that window into your manifest: without floors, the autoscaler would remove pods too early."
 	}

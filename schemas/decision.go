@@ -198,6 +198,10 @@ type Decision struct {
 	// Plateau is the usage at which pods have gone flat under a raised target. While there is
 	// one, the user's own target holds.
 	Plateau *Level `json:"plateau,omitempty"`
+	// SLO is nil if the policy has none.
+	SLO *SLOStatus `json:"slo,omitempty"`
+	// Watch is nil unless a target is raised, or was withdrawn.
+	Watch *TargetWatch `json:"watch,omitempty"`
 	// HeldUntil is the time until which the floor does not fall, with the reason [TrafficCollapsed].
 	HeldUntil time.Time `json:"heldUntil,omitzero"`
 	// Shortage warns that the forecast of the next day needs more pods than maxReplicas.

@@ -58,6 +58,14 @@ type Policy struct {
 	PeakUtilization float64 `json:"peakUtilization"`
 	// CPULimit is the CPU limit of a pod as a share of its request, 0 if it has none.
 	CPULimit float64 `json:"cpuLimit,omitempty"`
+	// CPUCeiling is the cores at which the usage of a pod was seen to go flat below its limit, 0 if it was not.
+	CPUCeiling float64 `json:"cpuCeiling,omitempty"`
+	// SLO is a query of Prometheus that is above 0 in each minute in which the component misses its objective.
+	SLO string `json:"slo,omitempty"`
+	// SLOCapacity is the capacity that follows from the [Evidence], as a share of the CPU request, or 0.
+	// SLOCapacityFrom is [FromMisses], [FromHeld] or [FromTrial].
+	SLOCapacity     float64 `json:"sloCapacity,omitempty"`
+	SLOCapacityFrom string  `json:"sloCapacityFrom,omitempty"`
 	// CPUUtilizationFrom, MemoryUtilizationFrom and PeakUtilizationFrom name the
 	// source of the shares: [FromPolicy], or the user's own autoscaler, such as
 	// "HorizontalPodAutoscaler/web". They are empty for a default; see
@@ -313,6 +321,9 @@ func ParsePolicy(data []byte) (Policy, error) {
 	}
 	if p.TunedTarget != 0 || p.TunedWindow != 0 {
 		return Policy{}, Errorf(CodeInvalidConfig, "tunedTarget and tunedWindow must not be set: they are recorded")
+	}
+	if p.CPUCeiling != 0 || p.SLOCapacity != 0 || p.SLOCapacityFrom != "" {
+		return Policy{}, Errorf(CodeInvalidConfig, "cpuCeiling, sloCapacity and sloCapacityFrom must not be set: they are measured")
 	}
 	if p.CPUUtilizationFrom != "" || p.MemoryUtilizationFrom != "" || p.PeakUtilizationFrom != "" || p.QuantileFrom != "" {
 		return Policy{}, Errorf(CodeInvalidConfig, "where a utilization or the quantile comes from must not be set: it is recorded")

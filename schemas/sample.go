@@ -3,6 +3,7 @@ package schemas
 import (
 	"encoding/json"
 	"math"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -104,6 +105,10 @@ type Sample struct {
 	Minutes map[Resource]Readings `json:"minutes,omitempty"`
 	// Backlog has the length of the autoscaler's queue in each minute, if the source knows it.
 	Backlog Readings `json:"backlog,omitempty"`
+	// Missed has a 1 for each minute in which the component has missed the SLO whose [Policy.SLOName] is SLO,
+	// and a 0 for each in which it has met it. Both are stored only together with Scaling.
+	Missed Readings `json:"missed,omitempty"`
+	SLO    string   `json:"slo,omitempty"`
 	// StartCPU is the most cores that a pod has used for its start, if the source was asked for that.
 	// It is not stored.
 	StartCPU *float64 `json:"startCPU,omitempty"`
@@ -176,6 +181,9 @@ func (s *Sample) Validate(step time.Duration) error {
 		if err := CheckQuantity("backlog", v, MaxCustom); err != nil && !math.IsNaN(v) {
 			return err
 		}
+	}
+	if strings.Trim(s.SLO, "0123456789abcdef") != "" {
+		return Errorf(CodeInvalidData, "%s: the name of an SLO must be hexadecimal, but is %.40q", s.Component, s.SLO)
 	}
 	if s.Scaling != nil {
 		if err := s.Scaling.validate(step); err != nil {

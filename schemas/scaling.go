@@ -41,6 +41,8 @@ type Setup struct {
 	Triggers *Triggers `json:"triggers,omitempty"`
 	// LoadProblem says why the query of [Policy.Load] has given no usable value.
 	LoadProblem string `json:"loadProblem,omitempty"`
+	// SLOProblem is the same for [Policy.SLO].
+	SLOProblem string `json:"sloProblem,omitempty"`
 	// Behavior is the behavior of the autoscaler, as the API of Kubernetes has it.
 	Behavior json.RawMessage `json:"behavior,omitempty"`
 	// StartUp is the time from a pod's creation to Ready, 0 if it is unknown.

@@ -92,7 +92,7 @@ func TestTheSettingsOfAPolicyMakeThePolicy(t *testing.T) {
 		Mode: schemas.Auto, MinReplicas: 2, OffPeakMinReplicas: 1, MaxReplicas: 20, CPUUtilization: .57, MemoryUtilization: .58, PeakUtilization: 1.13,
 		CPUUtilizationFrom: schemas.FromPolicy, MemoryUtilizationFrom: schemas.FromPolicy, PeakUtilizationFrom: schemas.FromPolicy,
 		Quantile: .29, QuantileFrom: schemas.FromPolicy, Protection: "strict", Tuning: schemas.TuningApply, MaxTarget: .85, LeadTime: 90 * time.Second, Hold: 10 * time.Minute, MaxStep: 4, CreateHPA: true,
-		Announced: schemas.Announcements{{Name: "sale", Times: 3}}, Budget: .3,
+		Announced: schemas.Announcements{{Name: "sale", Times: 3}}, Budget: .3, SLO: "late > bool 0",
 		Ignored: schemas.IgnoredPeriods{{Name: "test", From: "2026-03-17T10:00:00Z", To: "2026-03-17T12:00:00Z"}},
 	}
 	settings := want.Settings()

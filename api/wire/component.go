@@ -129,6 +129,11 @@ type Policy struct {
 	CPULimit float64 `json:"cpuLimit,omitempty" doc:"The CPU limit of a pod, in percent of its request; absent if it has none"`
 	Capacity string  `json:"capacity,omitempty" doc:"The CPU usage that a pod is assumed to serve, and why" example:"100 % of its request, as you have stated"`
 
+	SLO             string  `json:"slo,omitempty" doc:"The Prometheus query that is above 0 in each minute in which the workload misses its service level objective"`
+	SLOCapacity     float64 `json:"sloCapacity,omitempty" doc:"The capacity of a pod that follows from the SLO, in percent of its request; only in the policy of a decision"`
+	SLOCapacityFrom string  `json:"sloCapacityFrom,omitempty" doc:"How it follows from the SLO"`
+	CPUCeiling      float64 `json:"cpuCeiling,omitempty" doc:"The cores at which the usage of a pod was seen to go flat below its limit; only in the policy of a decision"`
+
 	CPUUtilizationFrom    string `json:"cpuUtilizationFrom,omitempty" doc:"The source of cpuUtilization: policy, or the workload's own autoscaler; absent for a default" example:"HorizontalPodAutoscaler/web"`
 	MemoryUtilizationFrom string `json:"memoryUtilizationFrom,omitempty" doc:"The source of memoryUtilization"`
 	PeakUtilizationFrom   string `json:"peakUtilizationFrom,omitempty" doc:"The source of peakUtilization"`
@@ -171,6 +176,7 @@ func NewPolicy(p *schemas.Policy) Policy {
 		CPUUtilization: percent(p.CPUUtilization), MemoryUtilization: percent(p.MemoryUtilization), PeakUtilization: percent(p.PeakUtilization),
 		CPUUtilizationFrom: p.CPUUtilizationFrom, MemoryUtilizationFrom: p.MemoryUtilizationFrom, PeakUtilizationFrom: p.PeakUtilizationFrom,
 		Quantile: percent(p.Quantile), QuantileFrom: p.QuantileFrom, Protection: p.Protection, Budget: percent(p.Budget), Tuning: p.Tuning, MaxTarget: percent(p.MaxTarget), TunedTarget: percent(p.TunedTarget), TunedWindow: p.TunedWindow,
+		SLO: p.SLO, SLOCapacity: percent(p.SLOCapacity), SLOCapacityFrom: p.SLOCapacityFrom, CPUCeiling: p.CPUCeiling,
 		CPULimit: percent(p.CPULimit), Capacity: p.Capacity(schemas.CPU).String(),
 		LeadTime: p.LeadTime.String(), Hold: p.Hold.String(), MaxStep: p.MaxStep, ScaleUp: p.ScaleUp, Announced: p.Announced, Ignored: p.Ignored, CreateHPA: p.CreateHPA,
 		Load: p.Load, LoadPerPod: p.LoadPerPod, MaxWait: p.MaxWait, MetricKind: p.MetricKind, Queue: p.Queue, Defaults: p.Defaults,

@@ -36,6 +36,8 @@ type Decision struct {
 	Drainable        int32                  `json:"drainable,omitempty" doc:"The fewest pods with which the PodDisruptionBudgets let a node be drained; absent if none limits that number, or if they are unknown"`
 	Memory           *PodMemory             `json:"memory,omitempty" doc:"How much of the memory usage depends on the load; absent if the floor does not depend on memory, or if the number of pods is unknown"`
 	Plateau          *Plateau               `json:"plateau,omitempty" doc:"Present while your own CPU target is restored, because the pods' usage stayed flat under a higher one, as if they could not use more"`
+	SLO              *schemas.SLOStatus     `json:"slo,omitempty" doc:"What the SLO shows about the capacity of a pod; absent if the policy has none"`
+	Watch            *schemas.TargetWatch   `json:"watch,omitempty" doc:"The harm that raised targets have done; absent unless a target is raised, or was withdrawn"`
 	Shortage         *Shortage              `json:"shortage,omitempty" doc:"Present if the forecast of the next day needs more pods than maxReplicas"`
 	Incidents        schemas.IgnoredPeriods `json:"incidents,omitempty" doc:"The periods that are not learned from, because their usage was far above all other days"`
 	IdleCPU          float64                `json:"idleCPU,omitempty" doc:"The cores that a pod was seen to use without load, which the training leaves out"`
@@ -196,7 +198,7 @@ func NewDecision(d *schemas.Decision) Decision {
 	w := Decision{
 		Component: ComponentID(d.Component), Time: d.Time, Run: d.Run, Policy: &policy, Profile: d.Profile, Formula: string(d.Formula), Model: d.Model,
 		Memory: (*PodMemory)(d.Memory), Plateau: (*Plateau)(d.Plateau), Shortage: (*Shortage)(d.Shortage), Incidents: d.Incidents, IdleCPU: d.IdleCPU,
-		OffPeak: (*OffPeak)(d.OffPeak), Drainable: d.Drainable,
+		OffPeak: (*OffPeak)(d.OffPeak), Drainable: d.Drainable, SLO: d.SLO, Watch: d.Watch,
 		From: d.From, To: d.To, PreviousReplicas: d.PreviousReplicas, PreviousSince: d.PreviousSince,
 		MinReplicas: d.MinReplicas, MaxReplicas: d.MaxReplicas, Reason: d.Reason, Message: d.Message, Expires: d.Expires, Applied: d.Applied, Pending: d.Pending, HeldUntil: d.HeldUntil, Replay: d.Replay, Advice: d.Advice, AdviceCommand: d.AdviceCommand,
 	}
@@ -236,11 +238,14 @@ func NewDecision(d *schemas.Decision) Decision {
 	return w
 }
 
-// Summary returns the decision without policy, histories, mixtures, demands and clamps. It has the budget
+// Summary returns the decision without policy, histories, mixtures, demands, clamps and evidence. It has the budget
 // only while that limits the floors.
 func (d Decision) Summary() Decision {
 	if d.Budget != nil && d.Budget.Message == "" {
 		d.Budget = nil
+	}
+	if d.SLO != nil {
+		d.SLO = &schemas.SLOStatus{Message: d.SLO.Message, Warning: d.SLO.Warning}
 	}
 	d.Policy, d.Histories, d.Mixtures, d.Demands, d.Clamps = nil, nil, nil, nil, nil
 	return d
@@ -258,7 +263,7 @@ func (d *Decision) Record() (schemas.Decision, error) {
 		return record, schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", schemas.ComponentID(d.Component), err)
 	}
 	p := &record.Policy
-	for _, share := range []*float64{&p.CPUUtilization, &p.MemoryUtilization, &p.PeakUtilization, &p.Quantile, &p.MaxTarget, &p.Budget, &p.TunedTarget, &p.CPULimit} {
+	for _, share := range []*float64{&p.CPUUtilization, &p.MemoryUtilization, &p.PeakUtilization, &p.Quantile, &p.MaxTarget, &p.Budget, &p.TunedTarget, &p.CPULimit, &p.SLOCapacity} {
 		*share /= 100
 	}
 	return record, nil

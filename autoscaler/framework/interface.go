@@ -162,6 +162,9 @@ type Candidate struct {
 	LoadProblem string
 	// Plateau is that of the decision: see [schemas.Decision].
 	Plateau *schemas.Level
+	// SLO and Watch are those of the decision: see [schemas.Decision].
+	SLO   *schemas.SLOStatus
+	Watch *schemas.TargetWatch
 	// Incidents are those of the decision: see [schemas.Decision]. Series lacks them.
 	Incidents schemas.IgnoredPeriods
 	// Budget is the account that limits the floors. It is nil if the pods were never measured.

@@ -180,7 +180,7 @@ func TestEachChangeOfASettingAsksForARun(t *testing.T) {
 	for _, setting := range []string{
 		`"minReplicas":3`, `"offPeakMinReplicas":1`, `"maxReplicas":9`, `"cpuUtilization":40`, `"memoryUtilization":40`, `"peakUtilization":150`, `"quantile":99`,
 		`"protection":"strict"`, `"budget":200`, `"tuning":"apply"`, `"maxTarget":60`, `"leadTime":"10m"`, `"hold":"30m"`, `"maxStep":2`,
-		`"createHPA":true`, `"profile":"classic"`, `"load":"sum(rate(x[2m]))","loadPerPod":"5"`, `"maxWait":"5m"`, `"metricKind":"load"`,
+		`"createHPA":true`, `"profile":"classic"`, `"load":"sum(rate(x[2m]))","loadPerPod":"5"`, `"maxWait":"5m"`, `"metricKind":"load"`, `"slo":"late > bool 0"`,
 	} {
 		_, client := start(t, workload("shop", "mode: Auto"))
 		loop := clusterstate.New(client, clusterstate.Options{})

@@ -270,7 +270,7 @@ func toRow(sample *schemas.Sample) (row Row, known bool) {
 			row.Custom.Reading = Reading{Units(schemas.Custom, u.Mean), Units(schemas.Custom, u.Max), int64(u.Count)}
 		}
 	}
-	row.Readings, row.Scaling, row.Loads = readingsOf(sample), scalingOf(sample.Scaling), loadsOf(sample)
+	row.Readings, row.Scaling, row.Loads = readingsOf(sample), scalingOf(sample), loadsOf(sample)
 	return row, row.in(SamplesSchema) || row.in(MetricsSchema)
 }
 
@@ -428,7 +428,7 @@ func (s *Samples) EncodeTable(table *Schema) (data []byte, n int, err error) {
 				b.ints(keys+readings, r.Loads.Backlog[:]...)
 				continue
 			case ScalingSchema:
-				for k, text := range []string{spell(r.Scaling.Pods), spell(r.Scaling.Ready), spell(r.Scaling.Floor), r.Scaling.Setup} {
+				for k, text := range []string{spell(r.Scaling.Pods), spell(r.Scaling.Ready), spell(r.Scaling.Floor), r.Scaling.Misses.addTo(r.Scaling.Setup)} {
 					b.text(keys+k, text)
 				}
 				continue

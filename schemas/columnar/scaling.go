@@ -32,13 +32,15 @@ func ByMinute(schema string) bool {
 type Scaling struct {
 	Pods, Ready, Floor [readings]int32 // an unknown number is [Unknown]
 	Setup              string
+	Misses             Misses
 }
 
-func scalingOf(s *schemas.Scaling) *Scaling {
+func scalingOf(sample *schemas.Sample) *Scaling {
+	s := sample.Scaling
 	if s == nil || len(s.Pods) != readings || len(s.Ready) != readings || len(s.Floor) != readings {
 		return nil
 	}
-	return &Scaling{[readings]int32(s.Pods), [readings]int32(s.Ready), [readings]int32(s.Floor), s.Setup.String()}
+	return &Scaling{[readings]int32(s.Pods), [readings]int32(s.Ready), [readings]int32(s.Floor), s.Setup.String(), missesOf(sample)}
 }
 
 // joined returns what two sources say together. The order does not matter.
@@ -56,11 +58,13 @@ func (s *Scaling) joined(other *Scaling) *Scaling {
 		both.Floor[i] = max(both.Floor[i], other.Floor[i])
 	}
 	both.Setup = max(both.Setup, other.Setup)
+	both.Misses = both.Misses.joined(other.Misses)
 	return &both
 }
 
 func parseScaling(texts [4]string) (*Scaling, error) {
-	s := &Scaling{Setup: texts[3]}
+	s := &Scaling{}
+	s.Setup, s.Misses = cutMisses(texts[3])
 	for i, numbers := range []*[readings]int32{&s.Pods, &s.Ready, &s.Floor} {
 		if err := parse(texts[i], numbers); err != nil {
 			return nil, err

@@ -58,6 +58,8 @@ type Component struct {
 	// Choice is the best way to scale the component from this day on. It is nil if there
 	// is not enough data.
 	Choice *schemas.Choice `json:"choice,omitempty"`
+	// Evidence is what the SLO of the component has shown in the last weeks. It is nil without an SLO.
+	Evidence *schemas.Evidence `json:"evidence,omitempty"`
 	// Balance compares the day with one under the autoscaler alone. It is nil if too little
 	// is known of the day.
 	Balance *Balance `json:"balance,omitempty"`
@@ -89,6 +91,10 @@ type Balance struct {
 	Requests schemas.Requests `json:"requests,omitempty"`
 	// Minutes is the number of minutes that are known. The others do not count.
 	Minutes int `json:"minutes"`
+	// SLOMinutes is the number of those in which the SLO has an answer, and SLOMissed of those in which it was
+	// missed. Both have really happened, in either mode.
+	SLOMinutes int `json:"sloMinutes,omitempty"`
+	SLOMissed  int `json:"sloMissed,omitempty"`
 	// Matched is the number of minutes in which a replay of what has happened gives the real
 	// number of replicas, or one more or less.
 	Matched int `json:"matched"`

@@ -358,6 +358,30 @@ type Scaled struct {
 	// Setups has the setup of each minute. It is nil if the setup is unknown. Minutes with
 	// the same setup have the same pointer.
 	Setups []*schemas.Setup
+	// Missed is [schemas.Sample.Missed] for the newest SLO, whose name is SLO. It is nil if there was none.
+	Missed []float64
+	SLO    string
+}
+
+// MissedOf returns Missed if that is about the SLO of a policy, and otherwise nil.
+func (c *Scaled) MissedOf(p *schemas.Policy) []float64 {
+	if c.SLO != p.SLOName() {
+		return nil
+	}
+	return c.Missed
+}
+
+// setMisses takes those of a bucket that begins with a minute. The minutes of an earlier SLO become unknown.
+func (c *Scaled) setMisses(first int, m columnar.Misses) {
+	if m.SLO == "" {
+		return
+	}
+	if m.SLO != c.SLO {
+		c.SLO, c.Missed = m.SLO, missing(len(c.Pods))
+	}
+	for k := range len(m.Minutes) {
+		c.Missed[first+k] = m.At(k)
+	}
 }
 
 // Setup returns the newest setup, or nil if none is known.
@@ -387,7 +411,7 @@ func (s *Snapshot) Scaled(ctx context.Context, ids []schemas.ComponentID, from, 
 		if c.Pods == nil {
 			n := int(to.Sub(from) / time.Minute)
 			unknown := slices.Repeat([]int32{columnar.Unknown}, 3*n)
-			*c = Scaled{id, unknown[:n:n], unknown[n : 2*n : 2*n], unknown[2*n:], make([]*schemas.Setup, n)}
+			*c = Scaled{Component: id, Pods: unknown[:n:n], Ready: unknown[n : 2*n : 2*n], Floor: unknown[2*n:], Setups: make([]*schemas.Setup, n)}
 		}
 		for j := range rows {
 			row := rows[j].Scaling
@@ -403,6 +427,7 @@ func (s *Snapshot) Scaled(ctx context.Context, ids []schemas.ComponentID, from, 
 			copy(c.Pods[at:], row.Pods[:])
 			copy(c.Ready[at:], row.Ready[:])
 			copy(c.Floor[at:], row.Floor[:])
+			c.setMisses(at, row.Misses)
 			for k := range row.Pods {
 				c.Setups[at+k] = setup
 			}

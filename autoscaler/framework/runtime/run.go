@@ -135,6 +135,9 @@ func remark(c *framework.Candidate, d *schemas.Decision) {
 	if l := c.Plateau; l != nil {
 		d.Message += fmt.Sprintf("; the autoscaler keeps its own target, because the usage of each pod stayed flat at %s on %s, as if it could not use more", replicas.Quantity(schemas.CPU, l.Cores), l.At.UTC().Format("2006-01-02 15:04 UTC"))
 	}
+	if w := c.Watch; w != nil && len(w.Withdrawals) > 0 {
+		d.Message += "; " + w.Withdrawals[len(w.Withdrawals)-1].Message
+	}
 	d.Message += recentIncident(c)
 	if c.NotReplayed != "" {
 		d.Message += "; there is no nightly tuning, because the last week cannot be simulated: " + c.NotReplayed
@@ -204,6 +207,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 		Collapsed: collapse, CollapsedUntil: collapseEnd,
 	})
 	d.Profile, d.Plateau, d.Incidents = f.profile.Name, c.Plateau, c.Incidents
+	d.SLO, d.Watch = c.SLO, c.Watch
 	for _, demand := range d.Demands {
 		forecast := r.Forecasts[demand.Resource]
 		winner := forecast.Forecasters[0]

@@ -91,7 +91,7 @@ spec:
                 minimum: 2
                 maximum: 1000
               peakUtilization:
-                description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors aim to keep peaks below it, and a minute above it counts as a bad minute. The default is 100 if the CPU target is from 70 to 90 percent, and otherwise about the target divided by 0.7. The capacity never exceeds the CPU limit."
+                description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors aim to keep peaks below it, and a minute above it counts as a bad minute. With slo, the default is measured. Otherwise it is 100 if the CPU target is from 70 to 90 percent, and otherwise about the target divided by 0.7. The capacity never exceeds the CPU limit."
                 type: integer
                 format: int32
                 minimum: 2
@@ -119,7 +119,7 @@ spec:
                 type: string
                 enum: [advise, apply]
               maxTarget:
-                description: "The highest target CPU utilization that self-scaling recommends or sets, in percent of the request. The default is 80. For a target above 80, or above 8/7 of your own target (such as 64 if yours is 56), you must also set peakUtilization."
+                description: "The highest target CPU utilization that self-scaling recommends or sets, in percent of the request. The default is 80. For a target above 80, or above 8/7 of your own target (such as 64 if yours is 56), you must also set slo or peakUtilization."
                 type: integer
                 format: int32
                 minimum: 2
@@ -258,6 +258,11 @@ spec:
                 description: "The meaning of the autoscaler's metrics other than CPU and memory. load: arriving work, such as requests per second, which does not depend on the number of pods. queue: waiting work, such as the length of a queue. By default, it is inferred from the trigger's type, its query or the metric's name."
                 type: string
                 enum: [load, queue]
+              slo:
+                description: "The Prometheus query whose value is above 0 in each minute in which the workload misses its service level objective, such as a latency followed by > bool 0.3. In label values, $namespace and $workload stand for the workload. self-scaling then measures the capacity of a pod, and raises or withdraws the CPU target by that evidence. The query may read only the metrics that the Helm value prometheus.loadMetrics allows."
+                type: string
+                minLength: 1
+                maxLength: 1024
               components:
                 description: Settings for individual workloads. They override those of the group.
                 type: array
@@ -312,7 +317,7 @@ spec:
                       minimum: 2
                       maximum: 1000
                     peakUtilization:
-                      description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors aim to keep peaks below it, and a minute above it counts as a bad minute. The default is 100 if the CPU target is from 70 to 90 percent, and otherwise about the target divided by 0.7. The capacity never exceeds the CPU limit."
+                      description: "The capacity of a pod: the highest usage at which it serves well, in percent of its request. Floors aim to keep peaks below it, and a minute above it counts as a bad minute. With slo, the default is measured. Otherwise it is 100 if the CPU target is from 70 to 90 percent, and otherwise about the target divided by 0.7. The capacity never exceeds the CPU limit."
                       type: integer
                       format: int32
                       minimum: 2
@@ -340,7 +345,7 @@ spec:
                       type: string
                       enum: [advise, apply]
                     maxTarget:
-                      description: "The highest target CPU utilization that self-scaling recommends or sets, in percent of the request. The default is 80. For a target above 80, or above 8/7 of your own target (such as 64 if yours is 56), you must also set peakUtilization."
+                      description: "The highest target CPU utilization that self-scaling recommends or sets, in percent of the request. The default is 80. For a target above 80, or above 8/7 of your own target (such as 64 if yours is 56), you must also set slo or peakUtilization."
                       type: integer
                       format: int32
                       minimum: 2
@@ -479,6 +484,11 @@ spec:
                       description: "The meaning of the autoscaler's metrics other than CPU and memory. load: arriving work, such as requests per second, which does not depend on the number of pods. queue: waiting work, such as the length of a queue. By default, it is inferred from the trigger's type, its query or the metric's name."
                       type: string
                       enum: [load, queue]
+                    slo:
+                      description: "The Prometheus query whose value is above 0 in each minute in which the workload misses its service level objective, such as a latency followed by > bool 0.3. In label values, $namespace and $workload stand for the workload. self-scaling then measures the capacity of a pod, and raises or withdraws the CPU target by that evidence. The query may read only the metrics that the Helm value prometheus.loadMetrics allows."
+                      type: string
+                      minLength: 1
+                      maxLength: 1024
           status:
             description: The current state of the group and of each of its workloads.
             type: object
