@@ -54,6 +54,7 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		if since := s.noteShortfall(d, c.shortSince[s.ID], now); !since.IsZero() {
 			shortSince[s.ID] = since
 		}
+		c.tellTarget(c.decided[s.ID], d)
 		states = append(states, s)
 		after[s.ID] = s
 		pending = pending || d != nil && d.Pending

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -45,4 +46,47 @@ func (c *Controller) missingSLO(ctx context.Context, decisions map[schemas.Compo
 		}
 	}
 	return out
+}
+
+// tellTarget notifies of what a new decision changes about the target of its component, with the evidence. Both
+// decisions may be nil.
+func (c *Controller) tellTarget(before, d *schemas.Decision) {
+	if before == nil || d == nil || !d.Time.After(before.Time) {
+		return
+	}
+	say := func(warning bool, reason, message string) {
+		id := d.Component
+		c.config.Notify(Notice{id.Namespace, id.Service, warning, reason, id.Component + ": " + message})
+		c.config.Logger.Info("component changed", "component", id.String(), "reason", reason)
+	}
+	switch x, old := lastWithdrawal(d), lastWithdrawal(before); {
+	case x.Refuted && !old.Refuted:
+		say(false, "TargetNotAtFault", x.Message)
+	case x.At.After(before.Time):
+		say(true, "TargetWithdrawn", x.Message)
+	case d.Applied && d.Policy.TunedTarget > max(d.Policy.CPUUtilization, writtenTarget(before)):
+		message := fmt.Sprintf("raised the CPU target to %.0f %%, where yours is %.0f %%. %s", 100*d.Policy.TunedTarget, 100*d.Policy.CPUUtilization, d.Replay)
+		if d.SLO != nil {
+			message += " " + d.SLO.Message
+		}
+		say(false, "TargetRaised", message)
+	}
+	if d.SLO != nil && d.SLO.Warning != "" && (before.SLO == nil || before.SLO.Warning == "") {
+		say(true, "SLOWarning", d.SLO.Warning)
+	}
+}
+
+func writtenTarget(d *schemas.Decision) float64 {
+	if !d.Applied {
+		return 0
+	}
+	return d.Policy.TunedTarget
+}
+
+// lastWithdrawal returns the newest one of a decision, or the zero value.
+func lastWithdrawal(d *schemas.Decision) schemas.Withdrawal {
+	if d.Watch == nil || len(d.Watch.Withdrawals) == 0 {
+		return schemas.Withdrawal{}
+	}
+	return d.Watch.Withdrawals[len(d.Watch.Withdrawals)-1]
 }

@@ -71,12 +71,13 @@ var ours = map[string][]string{
 	"autoscaler/replay":            {"schemas", "internal/floor", "autoscaler/replicas", "autoscaler/hpa"},
 	"autoscaler/hpa":               {}, // arithmetic only
 	"autoscaler/savings":           {"schemas", "autoscaler/hpa", "autoscaler/replicas", "autoscaler/replay", "autoscaler/tuning", "forecast/calendar", "forecast/pretrained"},
-	"autoscaler/balance":           {"schemas", "internal/startup", "internal/learned", "internal/floor", "schemas/columnar", "autoscaler/framework", "autoscaler/internal/budget", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "store/..."},
+	"autoscaler/balance":           {"schemas", "internal/slo", "internal/startup", "internal/learned", "internal/floor", "schemas/columnar", "autoscaler/framework", "autoscaler/internal/budget", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "store/..."},
 	"autoscaler/internal":          {"schemas"},
 	"autoscaler/live":              {"schemas", "autoscaler/internal/flatness", "autoscaler/internal/incident", "internal/minute", "autoscaler/replicas", "forecast/nowcast"},
-	"autoscaler/tuning":            {"schemas", "internal/startup", "internal/learned", "internal/minute", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
+	"autoscaler/tuning":            {"schemas", "internal/slo", "internal/startup", "internal/learned", "internal/minute", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
-	"internal/sizing":     {"schemas"}, // arithmetic only
+	"internal/sizing":     {"schemas"},                    // arithmetic only
+	"internal/slo":        {"schemas", "internal/sizing"}, // arithmetic only
 	"internal/startup":    {"schemas"},
 	"internal/event":      {"internal/floor", "schemas", "internal/sizing", "internal/event"}, // no Kubernetes and no store
 	"internal/floor":      {"schemas", "internal/sizing"},                                     // no Kubernetes, so that the simulator runs it too

@@ -78,6 +78,10 @@ func (p *Past) Balance(first int) (*daily.Balance, error) {
 			continue
 		}
 		b.Minutes++
+		if p.Missed != nil {
+			b.SLOMinutes += count(p.Missed[i] >= 0)
+			b.SLOMissed += count(p.Missed[i] > 0)
+		}
 		b.Tuned = b.Tuned || inForce(p.Setups[i]) != tuned{} || p.otherWay(p.Setups[i]) != tuned{}
 		b.Requests = p.Setups[i].Requests
 		if i > 0 && !math.IsNaN(need[i-1]) {

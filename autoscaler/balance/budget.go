@@ -23,6 +23,18 @@ const catchUp = 3 * time.Hour
 // an end. A low reserve lowers the price of its live floors. The candidates must be sorted.
 // Choices has their nightly choices, as far as there are any.
 func Charge(ctx context.Context, s *samples.Snapshot, candidates []*framework.Candidate, choices map[schemas.ComponentID]*schemas.Choice, end time.Time) error {
+	pasts, err := recentPasts(ctx, s, candidates, end)
+	if err != nil {
+		return err
+	}
+	for _, k := range candidates {
+		cmp.Or(pasts[k.Component], &Past{Start: end}).Charge(k, choices[k.Component])
+	}
+	return nil
+}
+
+// recentPasts returns the minutes that the accounts of some candidates lack, and the hour before them.
+func recentPasts(ctx context.Context, s *samples.Snapshot, candidates []*framework.Candidate, end time.Time) (map[schemas.ComponentID]*Past, error) {
 	ids, from := make([]schemas.ComponentID, len(candidates)), end
 	for i, k := range candidates {
 		ids[i] = k.Component
@@ -33,11 +45,11 @@ func Charge(ctx context.Context, s *samples.Snapshot, candidates []*framework.Ca
 	start := from.Add(-before).Truncate(s.Step())
 	scaled, err := s.Scaled(ctx, ids, start, end)
 	if err != nil {
-		return fmt.Errorf("read how components were scaled: %w", err)
+		return nil, fmt.Errorf("read how components were scaled: %w", err)
 	}
 	minutes, err := s.Minutes(ctx, ids, start, end)
 	if err != nil {
-		return fmt.Errorf("read the usage by the minute: %w", err)
+		return nil, fmt.Errorf("read the usage by the minute: %w", err)
 	}
 	pasts := map[schemas.ComponentID]*Past{}
 	unknown := slices.Repeat([]float64{math.NaN()}, int(end.Sub(start)/time.Minute))
@@ -49,10 +61,7 @@ func Charge(ctx context.Context, s *samples.Snapshot, candidates []*framework.Ca
 			p.CPU, p.Memory, p.Load = m.CPU, m.Memory, m.Load
 		}
 	}
-	for _, k := range candidates {
-		cmp.Or(pasts[k.Component], &Past{Start: end}).Charge(k, choices[k.Component])
-	}
-	return nil
+	return pasts, nil
 }
 
 // accountOf returns the account of a candidate's previous decision, or a new one.
@@ -76,15 +85,22 @@ func firstUncounted(a schemas.BudgetAccount, end time.Time) time.Time {
 	return a.Until
 }
 
-// Charge is [Charge] for one candidate, with what is known of it. That should begin an hour before the
-// first minute that its account lacks. The choice may be nil.
-func (p *Past) Charge(k *framework.Candidate, c *schemas.Choice) {
-	a, end := accountOf(k), p.at(len(p.Pods))
-	first := firstUncounted(a, end)
+// uncounted returns the account of a candidate, and the minutes from an hour before the first one that it lacks.
+func (p *Past) uncounted(k *framework.Candidate) (*Past, schemas.BudgetAccount) {
+	a := accountOf(k)
+	first := firstUncounted(a, p.at(len(p.Pods)))
 	if !first.Equal(a.Until) {
 		a.Surplus = 0 // it is that of another time
 	}
-	recent := p.since(first.Add(-before))
+	return p.since(first.Add(-before)), a
+}
+
+// Charge is [Charge] for one candidate, with what is known of it. That should begin an hour before the
+// first minute that its account lacks. The choice may be nil.
+func (p *Past) Charge(k *framework.Candidate, c *schemas.Choice) {
+	recent, a := p.uncounted(k)
+	end := p.at(len(p.Pods))
+	first := firstUncounted(a, end)
 	recent.learn(k, c)
 	costs := recent.costs(k.Previous, &a, c)
 

@@ -42,6 +42,9 @@ func (p *Past) since(at time.Time) *Past {
 	n := min(max(0, p.minute(at)), len(p.Pods))
 	out := &Past{Start: p.at(n), CPU: p.CPU[n:], Memory: p.Memory[n:], Load: p.Load[min(n, len(p.Load)):]}
 	out.Pods, out.Ready, out.Floor, out.Setups = p.Pods[n:], p.Ready[n:], p.Floor[n:], p.Setups[n:]
+	if p.Missed != nil {
+		out.SLO, out.Missed = p.SLO, p.Missed[n:]
+	}
 	if len(out.Load) == 0 {
 		out.Load = nil
 	}

@@ -126,6 +126,7 @@ func (p *Past) end(from int) int {
 func lasting(s *schemas.Setup) string {
 	without := *s
 	without.StartUp, without.StartCPU, without.WarmUp, without.Rollouts = 0, 0, nil, nil
+	without.SLOProblem = ""
 	return without.String()
 }
 

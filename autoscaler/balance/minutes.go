@@ -24,6 +24,11 @@ func (p *Past) Minutes() ([]Minute, error) {
 	if err != nil {
 		return nil, err
 	}
+	return p.compare(need, was, other), nil
+}
+
+// compare is [Past.Minutes] for two replays.
+func (p *Past) compare(need []float64, was, other *course) []Minute {
 	out := make([]Minute, len(need))
 	for i, n := range need {
 		happened, replayed := n > float64(p.Ready[i]), other.short(i)
@@ -34,5 +39,5 @@ func (p *Past) Minutes() ([]Minute, error) {
 			out[i].Bad, out[i].BadAlone, out[i].PodsAlone = replayed, happened, p.Pods[i]
 		}
 	}
-	return out, nil
+	return out
 }

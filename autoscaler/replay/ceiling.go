@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -54,11 +55,27 @@ func ceilingOf(cpu, ready []float64, target float64) float64 {
 	return top
 }
 
+// stillHolds returns a ceiling that was seen earlier, or 0 if pods have exceeded it since.
+func stillHolds(ceiling float64, cpu, ready []float64) float64 {
+	const refutes = 1.05
+	above := 0
+	for i := range min(len(cpu), len(ready)) {
+		if ready[i] > 0 && cpu[i] > refutes*ceiling*ready[i] {
+			above++
+		}
+	}
+	if above > outliers {
+		return 0
+	}
+	return ceiling
+}
+
 // limitAtCeiling gives a workload whose pods have a ceiling that CPU limit, and returns the demand that
-// a source of usage would have measured with it. Otherwise it returns the given demand.
-func (w *Workload) limitAtCeiling(cpu []float64, target float64) []float64 {
+// a source of usage would have measured with it. Otherwise it returns the given demand. Earlier is a
+// ceiling that was seen before these minutes, or 0: floors keep pods from showing it again.
+func (w *Workload) limitAtCeiling(cpu []float64, target, earlier float64) []float64 {
 	ready := w.Serving.Values
-	ceiling := ceilingOf(cpu, ready, target)
+	ceiling := cmp.Or(ceilingOf(cpu, ready, target), stillHolds(earlier, cpu, ready))
 	if target == 0 || ceiling == 0 || w.CPULimit > 0 && ceiling >= schemas.AtLimit*w.CPULimit {
 		return cpu
 	}

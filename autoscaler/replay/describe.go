@@ -120,7 +120,7 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 		if r == schemas.Memory {
 			w.Memory, values = ofWork(&u, target*s.Requests[r])
 		} else {
-			u.CPU = w.limitAtCeiling(u.CPU, target*s.Requests[r])
+			u.CPU = w.limitAtCeiling(u.CPU, target*s.Requests[r], p.CPUCeiling)
 			w.IdleCPU, values = withoutIdle(&u, min(target, p.Capacity(r).Share)*s.Requests[r])
 		}
 		w.Requests[r], w.Capacity[r], w.Demand[r] = s.Requests[r], p.Capacity(r), Trace{u.Start, values}

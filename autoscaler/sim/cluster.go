@@ -34,6 +34,8 @@ type Workload struct {
 	Component schemas.ComponentID
 	replay.Workload
 	Pods Pods
+	// Objective is nil if its latency is not measured.
+	Objective *Objective
 	// Kind and Name identify the workload; empty means a Deployment named
 	// "service-component".
 	Kind, Name string
@@ -43,6 +45,8 @@ type Workload struct {
 type Minute struct {
 	Component schemas.ComponentID
 	replay.Minute
+	// Missed says that the workload has an [Objective], and has missed it.
+	Missed bool
 }
 
 // Cluster is a simulated cluster. Its methods may be called from several

@@ -17,13 +17,14 @@ const kept = schemas.DefaultHistoryDays * 24 * 60
 // pods at its end. An unknown number is -1.
 type reading struct {
 	cpu, memory, backlog      float64
+	missed                    float64
 	pods, ready, floor, after int32
 	setup                     *schemas.Setup
 }
 
 // read takes the reading of the minute that begins.
 func (w *workload) read() reading {
-	x, cpu := reading{backlog: w.queue.length, pods: w.present(), ready: w.ready(), floor: w.spec.MinReplicas}, schemas.CPUReading{Limit: w.CPULimit}
+	x, cpu := reading{backlog: w.queue.length, missed: w.misses(), pods: w.present(), ready: w.ready(), floor: w.spec.MinReplicas}, schemas.CPUReading{Limit: w.CPULimit}
 	part := func(r schemas.Resource) float64 { return w.load(r, w.time(w.now)) / float64(max(1, x.ready)) }
 	cores, bytes, slow := part(schemas.CPU), part(schemas.Memory), int32(0)
 	var starting schemas.Setup
@@ -72,7 +73,7 @@ func (w *workload) at(t time.Time) reading {
 		return w.measured[i]
 	}
 	cpu, memory := w.Demand[schemas.CPU], w.Demand[schemas.Memory]
-	return reading{cpu: cpu.At(t), memory: memory.At(t), backlog: math.NaN(), pods: -1, ready: -1, floor: -1}
+	return reading{cpu: cpu.At(t), memory: memory.At(t), backlog: math.NaN(), missed: math.NaN(), pods: -1, ready: -1, floor: -1}
 }
 
 // Measured returns what could be measured of a component in the last minutes, and its setup with

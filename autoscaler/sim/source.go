@@ -75,6 +75,7 @@ func (w *workload) sample(t time.Time, step time.Duration) *schemas.Sample {
 	if last := w.at(t.Add(step - time.Minute)); last.setup != nil {
 		s.Replicas = &last.after
 		s.Scaling = w.scaling(t, step)
+		w.addMisses(s, step)
 	}
 	if v, ok := w.Requests[schemas.CPU]; ok {
 		s.CPURequest = &v

@@ -139,7 +139,7 @@ func (w *workload) run(to time.Time, observed bool) {
 		w.totals.Count(&minute)
 		w.measured = append(w.measured[max(0, len(w.measured)-kept):], read)
 		if observed {
-			w.minutes = append(w.minutes, Minute{w.Component, minute})
+			w.minutes = append(w.minutes, Minute{w.Component, minute, read.missed > 0})
 		}
 	}
 }

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/internal/budget"
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/store/daily"
@@ -17,7 +20,7 @@ import (
 // Guard compares what has happened in the last week with what the autoscalers alone would have
 // done. A component that was worse off gets a more careful choice in the table: floors with the
 // user's own target or, if it had these, no floor. Without floors, it is no longer worse off,
-// so that it gets them back after a week.
+// so that it gets them back after a week. Where capped pods have made them futile, it does not.
 func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error {
 	set, _, err := forecasts.LatestDecisions(ctx, store)
 	if err != nil {
@@ -49,6 +52,7 @@ func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error
 				}
 			}
 			guard(c.Choice, days, PriceOf(d.Policy.Protection), d.Policy.TunedTarget > 0 || d.Policy.TunedWindow > 0)
+			giveUp(c.Choice, days, d.Policy.BudgetShare())
 		}
 	}
 	return nil
@@ -78,6 +82,41 @@ func guard(c *schemas.Choice, days []*daily.Balance, price Price, raised bool) {
 	}
 }
 
+// noteCap gives a choice what holds the pods of a workload back in the week before an end. Limit is the CPU limit
+// in their manifest.
+func noteCap(c *schemas.Choice, w *replay.Workload, limit float64, end time.Time) {
+	if w.CPULimit != limit {
+		c.Ceiling = w.CPULimit
+	}
+	if w.CappedMinutes(end.Add(-Days*day), end) > few {
+		c.Cap = w.CPULimit
+	}
+}
+
+// keepFutility hands that of the choice before on, while the pods have the same cap and the policy the same budget.
+// The choice before may be nil.
+func keepFutility(c, before *schemas.Choice, p *schemas.Policy) {
+	if before == nil || before.Futile == nil {
+		return
+	}
+	if f := before.Futile; f.Budget == p.BudgetShare() && math.Abs(c.Cap/f.Cap-1) <= refutes-1 {
+		c.Futile = f
+	}
+}
+
+// giveUp takes the floors out of a choice if they are in vain for capped pods. A replay cannot know the height of
+// their peaks, and would choose the same floors again as soon as those days are forgotten.
+func giveUp(c *schemas.Choice, days []*daily.Balance, budget float64) {
+	withFloors := slices.DeleteFunc(slices.Clone(days), func(b *daily.Balance) bool { return b.With.Hours <= (1+margin)*b.Alone.Hours })
+	if t := sum(withFloors); c.Futile == nil && c.Cap > 0 && t.inVain(1.1) {
+		c.Futile = &schemas.Futility{Cap: c.Cap, Budget: budget, Message: fmt.Sprintf(
+			"its pods cannot use more than %s each, and floors have hardly helped: %s. They return when that limit or the budget changes", replicas.Quantity(schemas.CPU, c.Cap), t)}
+	}
+	if c.Futile != nil {
+		c.Worse, c.Floor, c.Best = c.Futile.Message, c.Alone, c.Alone
+	}
+}
+
 // total adds up the balances of some days.
 type total struct {
 	with, alone   daily.Scaling
@@ -100,19 +139,23 @@ func (t total) cost(price Price) float64 {
 	return price.of(t.with.Hours, 0, t.with.Short, minute) / price.of(t.alone.Hours, 0, t.alone.Short, minute)
 }
 
-// inVain reports whether floors have cost a fifth more for two days, and prevented hardly any of many bad
+// inVain reports whether floors have cost a multiple of the autoscaler alone for two days, and prevented hardly any of many bad
 // minutes. That happens where a CPU limit hides peaks that are far too high for the budget.
-func (t total) inVain() bool {
-	return float64(t.minutes) >= known*2*minutesADay && t.with.Hours > 1.2*t.alone.Hours && t.alone.Short > 2*harm && 10*t.with.Short > 9*t.alone.Short
+func (t total) inVain(times float64) bool {
+	return float64(t.minutes) >= known*2*minutesADay && t.with.Hours > times*t.alone.Hours && t.alone.Short > 2*harm && 10*t.with.Short > 9*t.alone.Short
 }
 
 // worse says how the component was worse off, or returns "". Harm counts at once, and the cost
 // after a week, unless it is clearly in vain.
 func (t total) worse(price Price) string {
 	dearer := float64(t.minutes) >= known*Days*minutesADay && t.cost(price) > 1+margin
-	if !dearer && !t.inVain() && t.with.Short <= t.alone.Short+harm {
+	if !dearer && !t.inVain(1.2) && t.with.Short <= t.alone.Short+harm {
 		return ""
 	}
+	return t.String()
+}
+
+func (t total) String() string {
 	return fmt.Sprintf("on %d of the last %d days, the workload had %d bad minutes and %.0f replica-hours; with the autoscaler alone, it would have had %d bad minutes and %.0f replica-hours",
 		t.days, Days, t.with.Short, t.with.Hours, t.alone.Short, t.alone.Hours)
 }

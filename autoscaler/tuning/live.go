@@ -12,6 +12,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/internal/minute"
+	"github.com/self-scaling/self-scaling/internal/slo"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -26,8 +27,13 @@ func mayFollow(p *schemas.Policy, requests schemas.Requests) bool {
 // Prepare applies a choice to a candidate: see [Apply]. If the choice counts on live floors, it allows
 // them. If there can be none, for example because the controller may be dead, the candidate gets the
 // fallback of the choice and the user's own target. It keeps that target after a plateau or an
-// incident, too. A choice does not count if it was made for another load or capacity.
+// incident, too, and gets no target that was withdrawn. A choice does not count if it was made for another load or capacity.
 func Prepare(k *framework.Candidate, c *schemas.Choice) {
+	if c != nil {
+		k.Policy.CPUCeiling = c.Ceiling
+	} else if k.Previous != nil {
+		k.Policy.CPUCeiling = k.Previous.Policy.CPUCeiling
+	}
 	load, metric := schemas.CPU, ""
 	if k.Requests[schemas.Custom] > 0 {
 		load, metric = schemas.Custom, cmp.Or(k.Series[schemas.Custom], &schemas.Series{Resource: schemas.Custom}).Name()
@@ -36,6 +42,7 @@ func Prepare(k *framework.Candidate, c *schemas.Choice) {
 	if c == nil || c.Metric != metric || metric != "" && math.Abs(c.PerPod/serves-1) > margin {
 		return
 	}
+	c = withinWatch(k, c)
 	if k.Plateau != nil || metric == "" && c.Best.Target != c.Floor.Target && !reachable(k, c) {
 		own := *c
 		own.Best, c = c.Floor, &own
@@ -64,8 +71,15 @@ func heldBack(l *schemas.Live) bool { return l != nil && l.Rhythm.EarlierPeak > 
 // request may have changed since the choice.
 func reachable(k *framework.Candidate, c *schemas.Choice) bool {
 	p, config := &k.Policy, hpa.DefaultConfig()
-	return p.CPUUtilization < c.Best.Target && c.Best.Target <= highestTarget(p.CPUUtilization, p.MaxTarget, p.StatesCapacity()) &&
-		c.Best.Target < p.Capacity(schemas.CPU).Share && c.Best.Target*(1+config.UpTolerance(nil))*k.Requests[schemas.CPU] < c.Reached.Cores
+	target := c.Best.Target
+	if target <= p.CPUUtilization || target >= p.Capacity(schemas.CPU).Share {
+		return false
+	}
+	seen := target*(1+config.UpTolerance(nil))*k.Requests[schemas.CPU] < c.Reached.Cores
+	if k.SLO != nil && target <= min(slo.Step(k.SLO.Evidence, 0), cmp.Or(p.MaxTarget, schemas.DefaultMaxTarget)) {
+		return seen || setsTarget(p)
+	}
+	return seen && target <= highestTarget(p.CPUUtilization, p.MaxTarget, p.StatesCapacity())
 }
 
 // careful is the factor on the price for live floors that are somewhat higher.

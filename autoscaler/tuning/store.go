@@ -17,6 +17,7 @@ import (
 	"github.com/self-scaling/self-scaling/forecast/pretrained"
 	"github.com/self-scaling/self-scaling/internal/learned"
 	"github.com/self-scaling/self-scaling/internal/minute"
+	"github.com/self-scaling/self-scaling/internal/slo"
 	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/artifact"
@@ -107,6 +108,13 @@ func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Deci
 			}
 		}
 	}
+	if err := addEvidence(ctx, snapshot, ids, newest, table); err != nil {
+		return err
+	}
+	evidence := map[schemas.ComponentID]*schemas.Evidence{}
+	for _, c := range table.Components {
+		evidence[c.ID] = c.Evidence
+	}
 	batch := atOnce
 	if store.Span() != (artifact.Span{}) {
 		batch = atOnceInAShard
@@ -133,7 +141,7 @@ func extend(ctx context.Context, store *artifact.Store, decisions []schemas.Deci
 		for i, id := range some {
 			group.Go(func() error {
 				if ctx.Err() == nil && weeks[id] != nil {
-					chosen[i], refused[i] = choose(newest[id], &histories[i], weeks[id], before[id], end)
+					chosen[i], refused[i] = choose(newest[id], &histories[i], weeks[id], before[id], evidence[id], end)
 				}
 				return nil
 			})
@@ -214,9 +222,12 @@ func measuredIn(ctx context.Context, s *samples.Snapshot, ids []schemas.Componen
 }
 
 // choose makes the choice for one component, nil if too little is known. The choice of the day
-// before may be nil.
-func choose(d *schemas.Decision, h *schemas.History, week *measured, before *schemas.Choice, end time.Time) (*schemas.Choice, error) {
-	p, ignored := &d.Policy, d.Ignored()
+// before and the evidence of its SLO may be nil.
+func choose(d *schemas.Decision, h *schemas.History, week *measured, before *schemas.Choice, evidence *schemas.Evidence, end time.Time) (*schemas.Choice, error) {
+	policy := d.Policy
+	p, ignored := &policy, d.Ignored()
+	tried := trial(p, evidence, d.Watch, end)
+	slo.SetCapacity(p, evidence, tried)
 	week.blank(ignored, end.Add(-Days*day))
 	described, setup := replay.SetupOf(p, h.Requests), week.scaled.Setup()
 	if setup != nil {
@@ -232,7 +243,8 @@ func choose(d *schemas.Decision, h *schemas.History, week *measured, before *sch
 		return nil, err
 	}
 	past := Past{
-		Workload: *w, Series: ignored.BlankSeries(h.Series), Ignored: ignored, End: end, LeadTime: p.LeadTime, Weights: pretrained.Weights(), MaxTarget: p.MaxTarget, Before: before,
+		Workload: *w, Series: ignored.BlankSeries(h.Series), Ignored: ignored, End: end, LeadTime: p.LeadTime, Weights: pretrained.Weights(), Before: before,
+		MaxTarget: maxTarget(p, d.Watch, end), Evidence: evidence, Trial: tried,
 		MaxStep: p.MaxStep, Hold: p.Hold, Budget: p.Budget,
 		Measured: &replay.Trace{Start: w.Serving.Start, Values: week.CPU},
 		Live:     mayFollow(p, h.Requests), KeepsWindow: w.Load() != schemas.CPU || !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),
@@ -246,6 +258,8 @@ func choose(d *schemas.Decision, h *schemas.History, week *measured, before *sch
 	if !ok {
 		return nil, err
 	}
+	noteCap(&c, w, described.CPULimit, end)
+	keepFutility(&c, before, p)
 	return &c, nil
 }
 
@@ -284,7 +298,7 @@ func Apply(p *schemas.Policy, c *schemas.Choice) schemas.Outcome {
 		return schemas.Outcome{}
 	}
 	p.Quantile, p.QuantileFrom, p.Choice = c.Floor.Quantile, schemas.FromReplay, c
-	if !c.Tunes() || c.Metric != "" || c.Best.Target > highestTarget(c.Floor.Target, p.MaxTarget, p.StatesCapacity()) || !setsTarget(p) {
+	if !c.Tunes() || c.Metric != "" || c.Best.Target > highestTarget(c.Floor.Target, p.MaxTarget, p.StatesCapacity() || p.SLOCapacity > 0) || !setsTarget(p) {
 		return c.Floor
 	}
 	if p.Quantile = c.Best.Quantile; c.Best.Target != c.Floor.Target {

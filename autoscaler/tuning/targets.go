@@ -2,12 +2,14 @@ package tuning
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -33,9 +35,13 @@ func highestTarget(own, maxTarget float64, stated bool) float64 {
 }
 
 // targets returns the targets above the user's own that are tried, the highest first, if pods have
-// reached so many cores.
-func (p *Past) targets(own, reached float64) []float64 {
-	w, config := &p.Workload, hpa.DefaultConfig()
+// reached so many cores. Weeks is the number of those that have passed since the evidence of an SLO.
+func (p *Past) targets(own, reached float64, weeks int) []float64 {
+	w := &p.Workload
+	seen := func(target float64) bool { return reached > tolerated(w, target)*w.Requests[w.Load()] }
+	if p.informed() {
+		return p.steps(own, weeks, seen)
+	}
 	capacity := w.Capacity[w.Load()]
 	stated := capacity.From == schemas.FromPolicy
 	if !stated && w.Load() == schemas.Custom {
@@ -48,25 +54,50 @@ func (p *Past) targets(own, reached float64) []float64 {
 	var out []float64
 	for _, share := range shares {
 		target := math.Round(100*whole*share) / 100
-		seen := reached > target*(1+config.UpTolerance(w.Behavior))*w.Requests[w.Load()]
-		if seen && own < target && target <= highestTarget(own, p.MaxTarget, stated) && len(out) < wanted {
+		if seen(target) && own < target && target <= highestTarget(own, p.MaxTarget, stated) && len(out) < wanted {
 			out = append(out, target)
 		}
 	}
 	return out
 }
 
+// tolerated returns the share of their request that pods may use for good under a target.
+func tolerated(w *replay.Workload, target float64) float64 {
+	config := hpa.DefaultConfig()
+	return target * (1 + config.UpTolerance(w.Behavior))
+}
+
+// Condition says what a raised target assumes of the pods of a workload, as in "if a pod serves well up to 88 % of
+// its request". It is empty if the target is not above the workload's own.
+func Condition(w *replay.Workload, target float64) string {
+	if target <= w.Target() {
+		return ""
+	}
+	lasting, capacity := tolerated(w, target), cmp.Or(w.Capacity[w.Load()].Share, 1)
+	if r := w.Load(); r == schemas.Custom {
+		return "if a pod serves a load of " + replicas.Quantity(r, w.Requests[r]) + " well"
+	}
+	condition := fmt.Sprintf("if a pod serves well up to %.0f %% of its request", 100*lasting)
+	if schemas.Percent(capacity) > schemas.Percent(lasting) {
+		condition += fmt.Sprintf(", and up to %.0f %% in peaks", 100*capacity)
+	}
+	return condition
+}
+
+// weeksUntil returns the number of whole weeks from the first choice of a review to an end.
+func (r *Review) weeksUntil(end time.Time) int { return int(end.Sub(r.start)/(Days*day)) - 1 }
+
 // Withheld returns the highest target that a safety rule keeps from being tried if pods have reached so
 // many cores, or 0. Needed is the share of their request that pods must be seen to use first. It is 0 if
 // the target needs a stated capacity instead.
 func (p *Past) Withheld(reached float64) (target, needed float64) {
-	w, own, config := &p.Workload, p.own(), hpa.DefaultConfig()
+	w, own := &p.Workload, p.own()
 	if own.target == 0 || w.MemoryBlocks() {
 		return 0, 0
 	}
-	open := p.targets(own.target, math.Inf(1))
-	if len(open) > 0 && !slices.ContainsFunc(p.others(own, reached, stabilizations), func(s setting) bool { return s.target == open[0] }) {
-		if needed = open[0] * (1 + config.UpTolerance(w.Behavior)); p.guessed() {
+	open := p.targets(own.target, math.Inf(1), 0)
+	if len(open) > 0 && !slices.ContainsFunc(p.others(own, reached, 0, stabilizations), func(s setting) bool { return s.target == open[0] }) {
+		if needed = tolerated(w, open[0]); p.guessed() {
 			needed = max(needed, p.capacity(w.Load()))
 		}
 		return open[0], needed

@@ -109,6 +109,11 @@ type Past struct {
 	MaxTarget float64
 	// OffPeakMin is the lowest number to which minReplicas may be lowered in quiet hours. With 0, it is not lowered.
 	OffPeakMin int32
+	// Evidence is what its SLO has shown, or nil. The capacity of the workload should follow from it.
+	Evidence *schemas.Evidence
+	// Trial is the highest target that may be tried although pods were not seen far above it, or 0. That takes an
+	// installation that sets it, and withdraws it if the SLO is missed.
+	Trial float64
 	// Live means that the controller may compute live floors for the component, see package live.
 	Live bool
 	// LeadTime is the time by which floors are early. 0 means the time that pods need to start.
@@ -227,9 +232,12 @@ func (r *Review) chooseAbove(end time.Time, price Price, before *schemas.Choice)
 	if s.limited {
 		windows = thriftyStabilizations
 	}
-	others := r.past.others(own, c.Reached.Cores, windows)
-	if c.Best, err = s.affordable(c.Floor, others); err != nil || before == nil {
+	others := r.past.others(own, c.Reached.Cores, r.weeksUntil(end), windows)
+	if c.Best, err = s.affordable(c.Floor, others); err != nil {
 		return c, err
+	}
+	if c.Condition = Condition(&r.past.Workload, c.Best.Target); before == nil {
+		return c, nil
 	}
 	// The autoscaler keeps what it has been given, unless something else is clearly better.
 	kept := settingOf(&before.Best)
@@ -240,15 +248,15 @@ func (r *Review) chooseAbove(end time.Time, price Price, before *schemas.Choice)
 			return c, err
 		}
 		if s.cost(&last) < s.cost(&c.Floor) && s.cost(&c.Best) > s.cost(&last)*(1-margin) {
-			c.Best = last
+			c.Best, c.Condition = last, Condition(&r.past.Workload, last.Target)
 		}
 	}
 	return c, nil
 }
 
 // others returns the settings of the autoscaler that may be advised besides the user's own, if
-// pods have reached so many cores. Each has one of some windows.
-func (p *Past) others(own setting, reached float64, windows []time.Duration) []setting {
+// pods have reached so many cores. Each has one of some windows. Weeks is that of [Past.targets].
+func (p *Past) others(own setting, reached float64, weeks int, windows []time.Duration) []setting {
 	if own.target == 0 {
 		return nil // a target would be a new metric for the autoscaler
 	}
@@ -260,7 +268,7 @@ func (p *Past) others(own setting, reached float64, windows []time.Duration) []s
 	}
 	var out []setting
 	// The highest target is mostly the cheapest one. After it, the search gives up on others early.
-	for _, target := range append(p.targets(own.target, reached), own.target) {
+	for _, target := range append(p.targets(own.target, reached, weeks), own.target) {
 		for _, window := range windows {
 			if p.KeepsWindow && schemas.NeedsFloors(int32(window/time.Second)) {
 				continue
@@ -330,6 +338,8 @@ func (s *search) allows(o *schemas.Outcome) bool {
 	switch {
 	case o.Short > s.alone.Short+few:
 		return false
+	case o.Short > s.alone.Short && o.Target > schemas.HighestTarget(s.alone.Target) && s.review.past.informed():
+		return false // the further steps of an SLO are for savings that cost no minute
 	case s.alone.Short <= calm && o.Hours > s.alone.Hours:
 		return false // there is nothing to gain for more money
 	case s.review.past.guessed() && o.Hot > s.alone.Hot+few:

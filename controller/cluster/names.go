@@ -24,7 +24,7 @@ type Named struct {
 	PodLevel bool
 	// Container is the one whose usage counts, or "" for all.
 	Container string
-	// Stated has what its policy says about the load. Queue names the metric of its queue, if it has one.
+	// Stated has what its policy says about the load and the SLO. Queue names the metric of its queue, if it has one.
 	Stated schemas.Policy
 	Queue  string
 }

@@ -231,8 +231,9 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 		env.Log.WarnContext(ctx, "the chosen quantiles cannot be used", "error", err.Error())
 	}
 	choices, refused := map[schemas.ComponentID]*schemas.Choice{}, map[schemas.ComponentID]string{}
+	evidence := map[schemas.ComponentID]*schemas.Evidence{}
 	for _, x := range night.Components {
-		choices[x.ID], refused[x.ID] = x.Choice, x.NotReplayed
+		choices[x.ID], refused[x.ID], evidence[x.ID] = x.Choice, x.NotReplayed, x.Evidence
 	}
 	plateaus, err := tuning.Plateaus(ctx, snapshot, previous, set.DataUntil)
 	if err != nil {
@@ -271,8 +272,14 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 				if err := p.ignore(candidates[i]); err != nil {
 					return nil, err
 				}
-				tuning.Prepare(candidates[i], choices[few[i].Component])
-				minutes.complete(candidates[i], current)
+				tuning.Weigh(candidates[i], evidence[few[i].Component])
+			}
+			if err := balance.Watch(ctx, snapshot, candidates, set.DataUntil); err != nil {
+				return nil, fmt.Errorf("look for the harm of raised targets: %w", err)
+			}
+			for _, k := range candidates {
+				tuning.Prepare(k, choices[k.Component])
+				minutes.complete(k, current)
 			}
 			if err := p.addEarlier(ctx, snapshot, candidates, from); err != nil {
 				return nil, fmt.Errorf("read the usage of earlier calendar events: %w", err)

@@ -48,8 +48,9 @@ type component struct {
 	// resting is the autoscaler's currentReplicas, in the minutes in which it has left them as they were.
 	resting course
 	backlog course
-	load    *load // of its policy, or nil
-	limits  bool  // any of its containers has a series of a CPU limit
+	load    *load   // of its policy, or nil
+	misses  *misses // of its SLO, or nil
+	limits  bool    // any of its containers has a series of a CPU limit
 }
 
 // course has a value for each minute of a chunk. It is nil, or NaN, where nothing is known.
@@ -126,6 +127,7 @@ func (r *reader) measure(ctx context.Context, from, to time.Time) (*chunk, error
 		return nil, err
 	}
 	c.askLoads(ctx)
+	c.askSLOs(ctx)
 	return c, ctx.Err()
 }
 

@@ -47,9 +47,10 @@ func (a Allowed) has(name string) bool {
 	return slices.ContainsFunc(a, func(pattern string) bool { ok, _ := path.Match(pattern, name); return ok })
 }
 
-// confined returns the query of a namespace as it is sent.
-func (s *Source) confined(namespace, query string) (string, error) {
-	text, err := promql.Confine(query, func(metric string) (map[string]string, error) {
+// confined returns the query of a namespace with the labels that limit it. Label is the value that stands for
+// the namespace there.
+func (s *Source) confined(namespace, label, query string) (string, error) {
+	return promql.Confine(query, func(metric string) (map[string]string, error) {
 		within := map[string]string{}
 		for name, value := range s.opts.Labels {
 			if within[name] = value; value == absent {
@@ -61,13 +62,12 @@ func (s *Source) confined(namespace, query string) (string, error) {
 			return nil, fmt.Errorf("must not read a floor or a number of pods, but reads %s", metric)
 		case s.opts.Allowed.has(namespace + "/" + metric):
 		case s.opts.Allowed.has(metric):
-			within["namespace"] = namespace
+			within["namespace"] = label
 		default:
 			return nil, fmt.Errorf("must read only the metrics in prometheus.loadMetrics of the installation, but reads %s", metric)
 		}
 		return within, nil
 	})
-	return "topk(2, " + text + ")", err // two series show that there are too many
 }
 
 // load is the result of a query, with a value or a problem for each minute.
@@ -108,12 +108,17 @@ func (s *Source) loads(ctx context.Context, queries map[schemas.ComponentID]stri
 	return out
 }
 
-// askLoad runs one query. Its error is for the author of a policy, and so does not name the server.
+// askLoad runs one query.
 func (s *Source) askLoad(ctx context.Context, namespace, query string, r v1.Range, patience time.Duration) (model.Matrix, error) {
-	text, err := s.confined(namespace, query)
+	text, err := s.confined(namespace, namespace, query)
 	if err != nil {
 		return nil, err
 	}
+	return s.askConfined(ctx, "topk(2, "+text+")", r, patience) // two series show that there are too many
+}
+
+// askConfined sends the query of a policy. Its error is for the author, and so does not name the server.
+func (s *Source) askConfined(ctx context.Context, text string, r v1.Range, patience time.Duration) (model.Matrix, error) {
 	value, _, err := s.api.QueryRange(ctx, text, r, v1.WithTimeout(patience))
 	var refusal *v1.Error
 	var partial *partialError

@@ -332,6 +332,9 @@ func (c *chunk) sample(x *component, first int, readings []reading) schemas.Samp
 			scaling.Setup.Requests, scaling.Setup.CPULimit = requests, limit
 		}
 	}
+	if x.misses != nil {
+		x.misses.addTo(&s, &x.Stated, first-c.index(c.from), n)
+	}
 	return s
 }
 

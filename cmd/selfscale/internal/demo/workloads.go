@@ -102,6 +102,9 @@ func (c Catalog) Policy(id schemas.ComponentID) schemas.Policy {
 	p.LeadTime = time.Duration(setup.StartUp)
 	p.ScaleUp = replay.ScaleUpLimit(w.Behavior)
 	w.State(&p)
+	if w.Objective != nil {
+		p.SLO = w.Objective.Query
+	}
 	p.LimitCPU(w.CPULimit, w.Requests[schemas.CPU])
 	return p
 }

@@ -65,6 +65,20 @@ func observe(c *sim.Cluster) map[schemas.ComponentID]course {
 	return out
 }
 
+// observeMisses returns the minutes in which each workload of a cluster misses its SLO, by day.
+func observeMisses(c *sim.Cluster) map[schemas.ComponentID]map[int]int {
+	out := map[schemas.ComponentID]map[int]int{}
+	for _, id := range c.Components() {
+		out[id] = map[int]int{}
+	}
+	c.Observe(func(m *sim.Minute) {
+		if m.Missed {
+			out[m.Component][int(m.Start.Sub(demo.ReplayStart)/day)]++
+		}
+	})
+	return out
+}
+
 // trial is some workloads with self-scaling in mode Auto, and their twins under the HPA alone. The
 // name of a service is its tuning.
 type trial struct {
@@ -81,6 +95,8 @@ type trial struct {
 	quick       *quick // nil with whole
 	twins       *sim.Cluster
 	with, alone map[schemas.ComponentID]course
+
+	missed, missedAlone map[schemas.ComponentID]map[int]int
 }
 
 // Parquet's library makes one encoder and one decoder for the process, at their first use. Their channels
@@ -100,6 +116,7 @@ func (x *trial) run(t *testing.T, workloads []sim.Workload) {
 		x.twins, err = sim.New(sim.Config{Start: demo.ReplayStart}, workloads)
 		check(t, err)
 		x.with, x.alone = observe(cluster.Source()), observe(x.twins)
+		x.missed, x.missedAlone = observeMisses(cluster.Source()), observeMisses(x.twins)
 		services := demo.Services{Cluster: cluster}
 		policies, err := services.Policies(t.Context())
 		check(t, err)

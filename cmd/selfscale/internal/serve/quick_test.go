@@ -122,6 +122,8 @@ func (q *quick) decide(now time.Time) {
 		k := inference.NewCandidate(q.histories[id], now, q.cluster, previous)
 		k.Plateau = q.plateaus[id]
 		q.decider.Ignore(k)
+		tuning.Weigh(k, q.night.Of(id).Evidence)
+		q.recentPast(id).Watch(k)
 		tuning.Prepare(k, q.night.Of(id).Choice)
 		if k.Live != nil {
 			all := q.minutes[id]
@@ -192,6 +194,7 @@ func (q *quick) recentPast(id schemas.ComponentID) *balance.Past {
 		if s.Custom != nil {
 			p.Load = append(p.Load, minutes(schemas.Custom)...)
 		}
+		p.SLO, p.Missed = s.SLO, append(p.Missed, s.Missed...)
 		p.Pods, p.Ready, p.Floor = append(p.Pods, s.Scaling.Pods...), append(p.Ready, s.Scaling.Ready...), append(p.Floor, s.Scaling.Floor...)
 		p.Setups = append(p.Setups, slices.Repeat([]*schemas.Setup{&s.Scaling.Setup}, len(s.Scaling.Pods))...)
 	}
@@ -236,6 +239,9 @@ func (q *quick) review(now time.Time) {
 	for i, c := range q.night.Components {
 		if *nights && c.Choice != nil && c.Balance != nil {
 			q.t.Logf("%s %s: balance %v, alone %v, %d minutes match; plateau %v; next %v, alone %v; %s", q.night.Day.Format("01-02"), c.ID, c.Balance.With, c.Balance.Alone, c.Balance.Matched, q.decisions[i].Plateau, c.Choice.Best, c.Choice.Alone, c.Choice.Worse)
+		}
+		if e := c.Evidence; *nights && e != nil {
+			q.t.Logf("%s %s: capacity %d (%d of %d missed), held %d, proven %d, background %g, usual %d, load %g; watch %v", q.night.Day.Format("01-02"), c.ID, e.Capacity, e.MissedAbove, e.Above, e.Held, e.Proven, e.Background, e.Usual, e.Load, q.decisions[i].Watch)
 		}
 	}
 }
