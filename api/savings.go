@@ -95,23 +95,28 @@ func (s *Server) getSavingsCSV(ctx context.Context, in *SavingsChoice) (*csvOutp
 	for _, m := range savedMeasures {
 		rows[0] = append(rows[0], m.name, m.name+"_alone", m.name+"_saved")
 	}
-	number := func(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
+	rows[0] = append(rows[0], "cost_per_month", "cost_per_month_alone", "cost_per_month_saved", "currency")
 	for _, x := range all.Items {
 		row := []string{cell(x.Namespace), cell(x.Service), string(x.Mode), all.From.Format(time.DateOnly), strconv.Itoa(x.KnownDays), strconv.FormatBool(x.Incomplete)}
 		for _, m := range savedMeasures {
-			if c := m.of(&x.SavingsSum); c != nil {
-				row = append(row, number(c.With), number(c.Alone), number(c.Saved))
-			} else {
-				row = append(row, "", "", "")
-			}
+			row = append(row, comparisonCells(m.of(&x.SavingsSum))...)
 		}
-		rows = append(rows, row)
+		rows = append(rows, slices.Concat(row, comparisonCells(x.CostPerMonth), []string{cell(s.config.Prices.Currency)}))
 	}
 	var b bytes.Buffer
 	if err := csv.NewWriter(&b).WriteAll(rows); err != nil {
 		return nil, fail(ctx, err)
 	}
 	return &csvOutput{"text/csv; charset=utf-8", `attachment; filename="savings.csv"`, b.Bytes()}, nil
+}
+
+// comparisonCells returns the three cells of a comparison, which may be nil.
+func comparisonCells(c *wire.Comparison) []string {
+	if c == nil {
+		return make([]string, 3)
+	}
+	number := func(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
+	return []string{number(c.With), number(c.Alone), number(c.Saved)}
 }
 
 // cell keeps a spreadsheet from taking a name for a formula.

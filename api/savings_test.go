@@ -58,8 +58,8 @@ func TestSavings(t *testing.T) {
 		return &wire.Comparison{With: days * with, Alone: days * alone, Saved: days * (alone - with)}
 	}
 	for query, want := range map[string]wire.SavingsSum{
-		"":                {KnownDays: 30, BadMinutes: compare(30, 4, 20), ReplicaHours: compare(30, 108, 100), PodStarts: compare(30, 18, 12), Cost: compare(3, 108, 100)},
-		"days=90":         {KnownDays: 90, BadMinutes: compare(90, 4, 20), ReplicaHours: compare(90, 108, 100), PodStarts: compare(40, 18, 12), Cost: compare(4, 108, 100), Incomplete: true},
+		"":                {KnownDays: 30, BadMinutes: compare(30, 4, 20), ReplicaHours: compare(30, 108, 100), PodStarts: compare(30, 18, 12), Cost: compare(3, 108, 100), CostPerMonth: compare(3, 108, 100)},
+		"days=90":         {KnownDays: 90, BadMinutes: compare(90, 4, 20), ReplicaHours: compare(90, 108, 100), PodStarts: compare(40, 18, 12), Cost: compare(4, 108, 100), CostPerMonth: compare(3, 108, 100), Incomplete: true},
 		"namespace=other": {},
 	} {
 		got := read[wire.Savings](t, w, "/v1/savings?"+query)
@@ -82,10 +82,28 @@ func TestSavings(t *testing.T) {
 	}
 }
 
+func TestTheCostOfAMonthFollowsFromTheTimeThatIsKnown(t *testing.T) {
+	w := apitest.New(t, []schemas.ComponentID{web}, func(c *api.Config) { c.Prices = wire.Prices{CoreHour: .5} })
+	for i, step := range []struct {
+		minutes int
+		want    *wire.Comparison
+	}{{360, nil}, {1440, &wire.Comparison{With: 1080, Alone: 1440, Saved: 360}}} { // three pods instead of four
+		hours := float64(step.minutes) / 60
+		b := &daily.Balance{Minutes: step.minutes, With: daily.Scaling{Hours: 3 * hours}, Alone: daily.Scaling{Hours: 4 * hours}, Starts: &daily.Starts{}, Requests: schemas.Requests{schemas.CPU: 1}}
+		if err := daily.Write(t.Context(), w.Store, "1.0.0", daily.Table{Day: apitest.Now.Truncate(aDay).AddDate(0, 0, i-2), Components: []daily.Component{{ID: web, Balance: b}}}); err != nil {
+			t.Fatal(err)
+		}
+		w.Refresh(t)
+		if diff := cmp.Diff(step.want, read[wire.Savings](t, w, "/v1/savings").Auto.CostPerMonth); diff != "" {
+			t.Errorf("after day %d (-want +got):\n%s", i+1, diff)
+		}
+	}
+}
+
 func TestSavingsAsCSVWithoutPrices(t *testing.T) {
-	want := `namespace,service,mode,from,known_days,incomplete,bad_minutes,bad_minutes_alone,bad_minutes_saved,replica_hours,replica_hours_alone,replica_hours_saved,pod_starts,pod_starts_alone,pod_starts_saved,cost,cost_alone,cost_saved
-prod,pay,Shadow,FROM,7,false,14,70,56,308,350,42,63,42,-21,,,
-prod,shop,Auto,FROM,7,false,28,140,112,756,700,-56,126,84,-42,,,
+	want := `namespace,service,mode,from,known_days,incomplete,bad_minutes,bad_minutes_alone,bad_minutes_saved,replica_hours,replica_hours_alone,replica_hours_saved,pod_starts,pod_starts_alone,pod_starts_saved,cost,cost_alone,cost_saved,cost_per_month,cost_per_month_alone,cost_per_month_saved,currency
+prod,pay,Shadow,FROM,7,false,14,70,56,308,350,42,63,42,-21,,,,,,,
+prod,shop,Auto,FROM,7,false,28,140,112,756,700,-56,126,84,-42,,,,,,,
 `
 	got := do(t, saving(t), call{method: "GET", path: "/v1/savings.csv?days=7"})
 	if diff := cmp.Diff(strings.ReplaceAll(want, "FROM", apitest.Now.AddDate(0, 0, -6).Format("2006-01-02")), got.body); diff != "" {

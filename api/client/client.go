@@ -170,6 +170,11 @@ func (c *Client) Balance(ctx context.Context, q Query) (*wire.Balance, error) {
 	return get[wire.Balance](ctx, c, "v1/balance", q.values())
 }
 
+// Savings returns the sums of the last 30 days. The query selects a namespace or a service.
+func (c *Client) Savings(ctx context.Context, q Query) (*wire.Savings, error) {
+	return get[wire.Savings](ctx, c, "v1/savings", q.values())
+}
+
 // Models returns the models of one training, the current ones for 0.
 func (c *Client) Models(ctx context.Context) (*wire.ModelList, error) {
 	return get[wire.ModelList](ctx, c, "v1/models", nil)

@@ -17,6 +17,7 @@ const (
 	SavingsDays = 90
 	// savedAtOnce is the number of balances after which a refresh leaves older days to the next one.
 	savedAtOnce = 100_000
+	minutesADay = 24 * 60
 )
 
 // The measures of a day.
@@ -38,7 +39,8 @@ type savedKey struct {
 // savedRow is a day of a service. It is small, because there may be a million.
 type savedRow struct {
 	savedKey
-	old         bool // recorded without starts and requests
+	old         bool   // recorded without starts and requests
+	minutes     uint16 // of the day, that are known of one of its components
 	with, alone [measures]float32
 }
 
@@ -109,6 +111,7 @@ func (v *View) savedOf(d balanceDay) savedDay {
 			}
 		}
 		row, starts := &rows[places[key]], cmp.Or(b.Starts, &daily.Starts{})
+		row.minutes = max(row.minutes, uint16(cmp.Or(b.Minutes, minutesADay)))
 		add(&row.with, b.With, starts.With)
 		add(&row.alone, b.Alone, starts.Alone)
 	}
@@ -156,11 +159,11 @@ func (v *View) Savings(q SavingsQuery) wire.Savings {
 			out.Days = append(out.Days, wire.SavingsDay{Day: d.day, Auto: day.auto.sum(out.Prices), Shadow: day.shadow.sum(out.Prices)})
 		}
 	}
-	out.Auto, out.Shadow = total.auto.sum(out.Prices), total.shadow.sum(out.Prices)
+	out.Auto, out.Shadow = total.auto.monthly(out.Prices), total.shadow.monthly(out.Prices)
 	for _, id := range slices.SortedFunc(maps.Keys(items), schemas.ComponentID.CompareNatural) {
 		list := func(mode schemas.Mode, t *tally) {
 			if t.days > 0 {
-				out.Items = append(out.Items, wire.SavingsItem{Namespace: id.Namespace, Service: id.Service, Mode: mode, SavingsSum: t.sum(out.Prices)})
+				out.Items = append(out.Items, wire.SavingsItem{Namespace: id.Namespace, Service: id.Service, Mode: mode, SavingsSum: t.monthly(out.Prices)})
 			}
 		}
 		list(schemas.Auto, &items[id].auto)
@@ -200,6 +203,8 @@ type tally struct {
 	days        int
 	last        time.Time
 	old, whole  bool // there are rows without starts and requests, and rows with them
+	// minutes is the time that the rows with requests cover, and lastMinutes its part on the last day.
+	minutes, lastMinutes int
 }
 
 func (b *byMode) add(r *savedRow, day time.Time) {
@@ -209,6 +214,11 @@ func (b *byMode) add(r *savedRow, day time.Time) {
 	}
 	if !day.Equal(t.last) {
 		t.days, t.last = t.days+1, day
+		t.lastMinutes = 0
+	}
+	if more := int(r.minutes) - t.lastMinutes; more > 0 && !r.old {
+		t.minutes += more
+		t.lastMinutes += more
 	}
 	t.old, t.whole = t.old || r.old, t.whole || !r.old
 	for m := range measures {
@@ -218,20 +228,35 @@ func (b *byMode) add(r *savedRow, day time.Time) {
 }
 
 func (t *tally) sum(p *wire.Prices) wire.SavingsSum {
-	compare := func(with, alone float64) *wire.Comparison {
-		with, alone = hundredths(with), hundredths(alone)
-		return &wire.Comparison{With: with, Alone: alone, Saved: hundredths(alone - with)}
-	}
 	s := wire.SavingsSum{KnownDays: t.days, Incomplete: t.old}
 	if t.days > 0 {
-		s.BadMinutes, s.ReplicaHours = compare(t.with[badMinutes], t.alone[badMinutes]), compare(t.with[replicaHours], t.alone[replicaHours])
+		s.BadMinutes, s.ReplicaHours = comparison(t.with[badMinutes], t.alone[badMinutes]), comparison(t.with[replicaHours], t.alone[replicaHours])
 	}
 	if t.whole {
-		s.PodStarts = compare(t.with[podStarts], t.alone[podStarts])
+		s.PodStarts = comparison(t.with[podStarts], t.alone[podStarts])
 	}
 	if t.whole && p != nil {
-		cost := func(of [measures]float64) float64 { return of[coreHours]*p.CoreHour + of[gibHours]*p.GiBHour }
-		s.Cost = compare(cost(t.with), cost(t.alone))
+		s.Cost = t.cost(p, 1)
 	}
 	return s
+}
+
+// monthly is [tally.sum] with the cost of a month. Less than a day says nothing about that.
+func (t *tally) monthly(p *wire.Prices) wire.SavingsSum {
+	s := t.sum(p)
+	if s.Cost != nil && t.minutes >= minutesADay {
+		s.CostPerMonth = t.cost(p, wire.Month.Minutes()/float64(t.minutes))
+	}
+	return s
+}
+
+// cost returns a multiple of the money.
+func (t *tally) cost(p *wire.Prices, times float64) *wire.Comparison {
+	price := func(of [measures]float64) float64 { return times * (of[coreHours]*p.CoreHour + of[gibHours]*p.GiBHour) }
+	return comparison(price(t.with), price(t.alone))
+}
+
+func comparison(with, alone float64) *wire.Comparison {
+	with, alone = hundredths(with), hundredths(alone)
+	return &wire.Comparison{With: with, Alone: alone, Saved: hundredths(alone - with)}
 }

@@ -20,6 +20,9 @@ type Savings struct {
 	Stale
 }
 
+// Month is the time for which money is given.
+const Month = 30 * 24 * time.Hour
+
 // Prices are those of what pods request.
 type Prices struct {
 	CoreHour float64 `json:"coreHour" doc:"The price of a CPU core for an hour"`
@@ -49,6 +52,7 @@ type SavingsSum struct {
 	ReplicaHours *Comparison `json:"replicaHours,omitempty" doc:"The replica-hours. A replica-hour is one pod for one hour"`
 	PodStarts    *Comparison `json:"podStarts,omitempty" doc:"The number of pod starts, counted as the increases of the number of pods from one minute to the next"`
 	Cost         *Comparison `json:"cost,omitempty" doc:"The price of what the pods request; absent without prices"`
+	CostPerMonth *Comparison `json:"costPerMonth,omitempty" doc:"The cost of 30 days, at the rate of the time that has results; absent without prices, in days, and until a whole day is known"`
 	Incomplete   bool        `json:"incomplete,omitempty" doc:"Whether podStarts and cost leave out days that an earlier version has recorded"`
 }
 

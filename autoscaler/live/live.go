@@ -213,8 +213,14 @@ func Allow(cpu *schemas.Series, price, perPod float64, maxReplicas int32) *schem
 		return nil
 	}
 	rhythm.EarlierPeak = earlierPeak(cpu, rhythm.DayPeak)
-	needed := replicas.Ceil(replicas.NeedFactor*float64(rhythm.WeekPeak), perPod)
-	return &schemas.Live{Metric: cpu.Metric, Price: price, PerPod: perPod, MaxReplicas: min(maxReplicas, needed), Rhythm: rhythm}
+	return Resized(schemas.Live{Metric: cpu.Metric, Price: price, Rhythm: rhythm}, perPod, maxReplicas)
+}
+
+// Resized returns the terms of [Allow] for pods that serve another load, and for another maxReplicas.
+func Resized(l schemas.Live, perPod float64, maxReplicas int32) *schemas.Live {
+	l.PerPod = perPod
+	l.MaxReplicas = min(maxReplicas, replicas.Ceil(replicas.NeedFactor*float64(l.Rhythm.WeekPeak), perPod))
+	return &l
 }
 
 // earlierPeak returns [schemas.Rhythm.EarlierPeak]. Right after an incident, a nowcast fears its return, and

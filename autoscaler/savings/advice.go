@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
@@ -15,17 +16,21 @@ import (
 
 // Advice says what to change about a workload.
 type Advice struct {
-	// Floors says that floors are worth their price.
+	// Floors says that mode Auto is worth its price.
 	Floors bool
 	// Target is another [replay.Workload.Target] for the autoscaler, and MinReplicas another
 	// minReplicas. 0 means that the present one is right.
 	Target      float64
 	MinReplicas int32
+	// OffPeakMinReplicas is that setting of a policy, or 0.
+	OffPeakMinReplicas int32
 	// Stabilization is another stabilization window for scaling down, or 0.
 	Stabilization time.Duration
 	// Apply says that Target and Stabilization count on floors. self-scaling should then set them
 	// (tuning: apply), so that they end with the floors.
 	Apply bool
+	// MaxTarget is the maxTarget of a policy that keeps Apply safe, or 0 for the default.
+	MaxTarget float64
 	// MaxTooLow is the number of minutes in which not even maxReplicas served the demand. They
 	// do not count as short of pods.
 	MaxTooLow int
@@ -41,36 +46,43 @@ func (a *Advice) Leave() bool {
 	return !a.Floors && a.Target == 0 && a.MinReplicas == 0 && a.Stabilization == 0
 }
 
-// advise returns the advice of the newest choice, if that is worth a change. Least is the
-// minReplicas that is enough, or 0.
-func advise(w *Workload, next *schemas.Choice, least int32, price tuning.Price, s *Saving) Advice {
-	a := Advice{MaxTooLow: s.Today.UnservableMinutes}
-	paid := s.paid(price)
-	if next != nil && paid && price.Cost(&next.Best, &next.Alone) < (1-worthwhile)*price.Cost(&next.Alone, &next.Alone) {
-		a.Floors = next.Best.Quantile > 0
-		if next.Best.Target != next.Alone.Target {
-			a.Target = next.Best.Target
-		}
-		a.MinReplicas, a.Stabilization = least, time.Duration(next.Best.StabilizationSeconds)*time.Second
+// advise fills in the advice, what following it comes to, and what is withheld. It returns the review within the
+// bounds of the advice.
+func (s *Saving) advise(search *search, next *schemas.Choice) (*tuning.Review, error) {
+	best, err := search.best()
+	if err != nil {
+		return nil, err
 	}
-	a.Apply = a.Floors && w.Borrows() && (a.Target > 0 || a.Stabilization > 0)
-	parts := a.steps(w)
+	unproven, briefly, err := search.unproven(&best)
+	if err != nil {
+		return nil, err
+	}
+	refused := search.refused(&best)
+	s.Advice, s.Recommended = best.Advice, best.totals
+	s.Advice.Withheld = unproven
+	s.Withheld = slices.DeleteFunc([]string{refused, unproven}, func(text string) bool { return text == "" })
+	s.Instead = search.offPeakInstead(&best)
+	parts := best.steps(search.w)
 	switch {
-	case s.Days == 0:
-		parts = []string{"not simulated: no day has enough usage data"}
-	case next == nil:
-		parts = []string{"no recommendation yet: that needs a week of usage"}
-	case a.Leave() && paid:
+	case !best.Leave():
+	case briefly != "":
+		parts = []string{keep + " for now: " + briefly}
+	case refused != "":
+		parts = []string{keep + ": a cheaper setting would not be safe"}
+	case s.paid(search.price):
 		parts = []string{keep + ": in the last week, a change would have gained too little"}
-	case a.Leave() && s.Today.UnderProvisionedMinutes == 0 && next.Alone.Short == 0:
+	case s.Today.UnderProvisionedMinutes == 0 && next.Alone.Short == 0:
 		parts = []string{keep + ": it has no bad minutes"}
-	case a.Leave() && s.Advised != s.Today:
+	case s.Advised != s.Today:
 		parts = []string{keep + ": a change would gain too little"}
-	case a.Leave():
+	default:
 		parts = []string{keep + ": floors would not help"}
 	}
-	a.Text = s.text(w, parts...)
-	return a
+	if n := search.w.OffPeakMin; 0 < n && n < search.w.MinReplicas && best.OffPeakMinReplicas == 0 {
+		parts = append(parts, "an off-peak minimum would gain too little, or not be safe")
+	}
+	s.Advice.Text = s.text(search.w, parts...)
+	return best.review, nil
 }
 
 // The beginnings of the two most common recommendations.
@@ -79,29 +91,78 @@ const (
 	switchToAuto = "switch to Auto"
 )
 
-// steps says what the user has to do to follow the advice.
-func (a *Advice) steps(w *Workload) (steps []string) {
-	var settings []string
+// settings names the target and the window of the advice.
+func (a *Advice) settings(w *Workload) (all []string) {
 	if a.Target > 0 {
-		settings = append(settings, "target "+w.spell(a.Target))
+		all = append(all, "target "+w.spell(a.Target))
 	}
 	if a.Stabilization > 0 {
-		settings = append(settings, fmt.Sprintf("scale-down window %.0f s", a.Stabilization.Seconds()))
+		all = append(all, fmt.Sprintf("scale-down window %.0f s", a.Stabilization.Seconds()))
 	}
-	both := strings.Join(settings, " and ")
+	return all
+}
+
+// bounds names the limits of the advice within which the nightly tuning chooses.
+func (a *Advice) bounds() (all []string) {
+	if a.MinReplicas > 0 {
+		all = append(all, fmt.Sprintf("minReplicas %d", a.MinReplicas))
+	}
+	if a.OffPeakMinReplicas > 0 {
+		all = append(all, fmt.Sprintf("offPeakMinReplicas %d", a.OffPeakMinReplicas))
+	}
+	if a.MaxTarget > 0 {
+		all = append(all, fmt.Sprintf("maxTarget %.0f", 100*a.MaxTarget))
+	}
+	return all
+}
+
+// named names all that an advice changes, such as "target 80 % with minReplicas 5 and floors".
+func (a *Advice) named(w *Workload) string {
+	all := append(a.settings(w), a.bounds()...)
+	if a.Floors {
+		all = append(all, "floors")
+	}
+	if last := len(all) - 1; last > 1 {
+		return all[0] + " with " + strings.Join(all[1:last], ", ") + " and " + all[last]
+	}
+	return strings.Join(all, " with ")
+}
+
+// steps says what the user has to do to follow the advice.
+func (a *Advice) steps(w *Workload) (steps []string) {
+	both, condition := strings.Join(a.settings(w), " and "), ""
+	if a.Target > 0 {
+		condition = ", " + w.Condition(a.Target)
+	}
 	switch {
 	case a.Apply:
-		steps = append(steps, switchToAuto+" with --tuning apply, which sets "+both)
+		steps = append(steps, switchToAuto+" with --tuning apply, which sets "+both+condition)
 	case a.Floors:
 		steps = append(steps, switchToAuto)
 	}
 	if both != "" && !a.Apply {
-		steps = append(steps, "set "+both+" in your autoscaler")
+		steps = append(steps, "set "+both+" in your autoscaler"+condition)
+	}
+	if a.MaxTarget > 0 {
+		steps = append(steps, fmt.Sprintf("set maxTarget to %.0f in its policy, because a higher target adds too many bad minutes", 100*a.MaxTarget))
 	}
 	if a.MinReplicas > 0 {
 		steps = append(steps, fmt.Sprintf("lower minReplicas from %d to %d, which is enough at night", w.MinReplicas, a.MinReplicas))
 	}
+	if n := a.OffPeakMinReplicas; n > 0 {
+		steps = append(steps, fmt.Sprintf("set offPeakMinReplicas to %d in its policy, so that minReplicas falls in quiet hours", n))
+	}
 	return steps
+}
+
+// Condition says what a raised target assumes: the autoscaler lets pods exceed it by its tolerance.
+func (w *Workload) Condition(target float64) string {
+	config := hpa.DefaultConfig()
+	most := w.spell(target * (1 + config.UpTolerance(w.Behavior)))
+	if w.Load() == schemas.Custom {
+		return "if a pod serves well up to a load of " + most
+	}
+	return "if a pod serves well up to " + most + " of its request"
 }
 
 // text joins the parts of a recommendation with the remarks on its workload.
@@ -131,70 +192,13 @@ func (w *Workload) spell(share float64) string {
 	return fmt.Sprintf("%.0f %%", 100*share)
 }
 
-// paid reports whether the changes that were advised on the judged days have paid. If they have
-// not, the newest choice is no reason for another one.
+// paid reports whether the choices of the nightly tuning have paid on the judged days.
 func (s *Saving) paid(price tuning.Price) bool {
 	return price.CostOf(&s.Advised, &s.Today) < (1-noticed)*price.CostOf(&s.Today, &s.Today)
 }
 
-const (
-	// fewest is the lowest minReplicas that is advised. Fewer pods are a question of
-	// availability, not of load.
-	fewest = 3
-	// worthwhile is the share of the cost that a change must save: people have to review it.
-	worthwhile = .03
-	// noticed is the share of the cost that a change must have saved on the judged days.
-	noticed = .01
-	// tolerated is the number of minutes for which maxReplicas may be too low without a word.
-	tolerated = 10
-	// few is the number of minutes in a week that a workload may be short for longer than today.
-	few = 2
-)
-
-// spare tries a lower minReplicas where the autoscaler's own one is more than the workload
-// needs at night: as few as it needs or, if that is too few for the morning, half as many
-// fewer. It replaces the advised settings of the days for which the week before speaks for the
-// lower number. If that of the newest choice does, too, spare changes the choice, and returns
-// the number. It otherwise returns 0.
-func spare(w *Workload, own *tuning.Review, from time.Time, price tuning.Price, days []walk, next *schemas.Choice) (int32, error) {
-	if next == nil || w.pinned() || w.MemoryBlocks() || w.QueueTarget > 0 { // an empty queue keeps no other pods, should the floors end
-		return 0, nil
-	}
-	low := max(nightly(w, from), w.FewestReplicas)
-	for _, least := range slices.Compact([]int32{low, (low + w.MinReplicas) / 2}) {
-		if least >= w.MinReplicas {
-			break
-		}
-		review := own.With(least)
-		then, err := review.Next(price)
-		if err != nil {
-			return 0, err
-		}
-		if !better(then, next, price) {
-			continue
-		}
-		tried, err := review.Walk(price)
-		if err != nil {
-			return 0, err
-		}
-		for i := range tried {
-			if better(tried[i].Choice, days[i].Choice, price) {
-				days[i].review, days[i].advised = review, &tried[i]
-			}
-		}
-		next.Best = then.Best
-		return least, nil
-	}
-	return 0, nil
-}
-
-// better reports whether the best setting with a lower minReplicas is clearly better.
-func better(lower, own *schemas.Choice, price tuning.Price) bool {
-	if lower == nil || own == nil || lower.Best.Short > own.Alone.Short+few {
-		return false
-	}
-	return price.Cost(&lower.Best, &own.Alone) < (1-worthwhile)*price.Cost(&own.Best, &own.Alone)
-}
+// tolerated is the number of minutes for which maxReplicas may be too low without a word.
+const tolerated = 10
 
 // nightly returns the number of pods that the workload needs when it needs the fewest: the
 // highest such number of the days before an instant, with a fifth to spare. It returns the

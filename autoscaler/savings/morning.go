@@ -16,6 +16,8 @@ type Morning struct {
 	Need []float64
 	// Today, Floors and Advised are the replays of the [Saving] with the same names.
 	Today, Floors, Advised []Moment
+	// Bounds names the settings that Advised has besides floors and the nightly tuning, such as "minReplicas 5".
+	Bounds []string
 }
 
 // Moment is a minute of a replay.
@@ -68,6 +70,7 @@ func (s *Saving) draw(w *Workload, review *tuning.Review, days []walk) error {
 	s.Morning = Morning{
 		Start: worst.Start.Add(time.Duration(at) * time.Minute), Need: need[at : at+span],
 		Today: today[at : at+span], Floors: floors[at : at+span], Advised: advised[at : at+span],
+		Bounds: s.Advice.bounds(),
 	}
 	return nil
 }

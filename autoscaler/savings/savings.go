@@ -8,7 +8,6 @@
 package savings
 
 import (
-	"errors"
 	"math"
 	"time"
 
@@ -45,6 +44,8 @@ type Workload struct {
 	Budget float64
 	// FewestReplicas is the lowest minReplicas that may be advised, such as for a PodDisruptionBudget.
 	FewestReplicas int32
+	// OffPeakMin is the offPeakMinReplicas that the user wants to try instead of a lower minReplicas, or 0.
+	OffPeakMin int32
 	// Calendar has the time zone and the events that forecasts take into account.
 	Calendar calendar.Calendar
 }
@@ -63,7 +64,7 @@ type Saving struct {
 	// Advised with the settings that it advises as well. Each day has the choice of the night
 	// before it, whatever the advice is in the end.
 	Today, Floors, Advised replay.Totals
-	// Applied is what a policy with tuning: apply gives. Unlike Advised, it has the workload's own minReplicas, and
+	// Applied is what a policy with tuning: apply gives. Unlike Advised, it has the workload's own minimum, and
 	// no setting that self-scaling cannot set itself.
 	Applied replay.Totals
 	// Tuned is with the best target and scale-down stabilization of the autoscaler alone.
@@ -72,6 +73,12 @@ type Saving struct {
 	Advice Advice
 	// Recommended is what these days come to if Advice is followed from the first one on.
 	Recommended replay.Totals
+	// Withheld has some sentences for each saving that a rule holds back. The first one names all of its conditions.
+	Withheld []string
+	// Instead names an off-peak minimum that could replace the advised minReplicas, or is "".
+	Instead string
+	// HighestTarget is the highest one that Applied has had, or 0 if it kept the workload's own.
+	HighestTarget float64
 	// Match compares the replay with what really happened.
 	Match Match
 	// Coarse means that the days were replayed without live floors: see [Workload.MeasuredEvery].
@@ -105,52 +112,70 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 	if err != nil {
 		return nil, err
 	}
-	walked := make([]walk, len(days))
-	for i := range days {
-		walked[i] = walk{&days[i], review, &days[i]}
-	}
-	least, err := spare(w, review, from, price, walked, next)
-	if err != nil {
-		return nil, err
-	}
 	others, err := settled(w, own, from, to, price)
 	if err != nil {
 		return nil, err
 	}
-	tuned := cheapest(others, price)
-	out := &Saving{Coarse: w.Live && !past.Live}
-	var judged []walk
-	for i, x := range walked {
-		if !covered(&w.Workload, x.Start) {
-			continue
-		}
-		judged = append(judged, x)
-		out.Days++
-		out.Today.Add(x.Alone)
-		out.Floors.Add(x.Floor)
-		out.Advised.Add(x.advised.Best)
-		out.Applied.Add(x.Best)
-		out.Tuned.Add(tuned[i])
-	}
-	if !w.Borrows() {
-		out.Applied = out.Floors
-	}
-	limited := 0 < w.CPULimit && w.CPULimit <= w.Requests[schemas.CPU] // each bad minute is then at the limit
-	out.Capped = w.CappedMinutes(from, to) > calm*out.Days || limited && out.Today.UnderProvisionedMinutes > calm*out.Days
-	if next != nil {
-		out.LargerBudget = next.Larger
-	}
-	out.Advice = advise(w, next, least, price, out)
-	if out.Days == 0 {
+	search := newSearch(w, past, review, from, price)
+	search.plain[Way{}] = own
+	out := search.compared(days, cheapest(others, price))
+	advised := review
+	switch {
+	case out.Days == 0:
+		out.Advice.Text = "not simulated: no day has enough usage data"
 		return out, nil
+	case next == nil:
+		out.Advice.Text = out.text(w, "no recommendation yet: that needs a week of usage")
+	default:
+		out.LargerBudget = next.Larger
+		if advised, err = out.advise(search, next); err != nil {
+			return nil, err
+		}
 	}
-	if err := errors.Join(out.withhold(w, past, next, from, to, price), out.follow(w, from, to, price)); err != nil {
+	out.Advice.MaxTooLow = out.Today.UnservableMinutes
+	advisedDays, err := advised.Walk(price)
+	if err != nil {
 		return nil, err
+	}
+	out.Advised = search.sum(func(i int) replay.Totals { return advisedDays[i].Best })
+	var judged []walk
+	for i := range days {
+		if search.judged[i] {
+			judged = append(judged, walk{&days[i], advised, &advisedDays[i]})
+		}
 	}
 	if err := out.compare(w, review, judged); err != nil {
 		return nil, err
 	}
 	return out, out.draw(w, review, judged)
+}
+
+// compared returns a saving without advice, given the days with the workload's own minimum, and those of the rival.
+func (s *search) compared(days []tuning.Day, tuned []replay.Totals) *Saving {
+	w := s.w
+	out := &Saving{Coarse: w.Live && !s.past.Live}
+	for i := range days {
+		if !s.judged[i] {
+			continue
+		}
+		d := &days[i]
+		out.Days++
+		out.Today.Add(d.Alone)
+		out.Floors.Add(d.Floor)
+		out.Advised.Add(d.Best)
+		out.Tuned.Add(tuned[i])
+		if _, best := settings(w, d); w.Borrows() && best.Target > w.Target() {
+			out.HighestTarget = max(out.HighestTarget, best.Target)
+		}
+	}
+	out.Recommended = out.Today
+	out.Applied = out.Floors
+	if w.Borrows() {
+		out.Applied = out.Advised
+	}
+	limited := 0 < w.CPULimit && w.CPULimit <= w.Requests[schemas.CPU] // each bad minute is then at the limit
+	out.Capped = w.CappedMinutes(s.from, s.to) > calm*out.Days || limited && out.Today.UnderProvisionedMinutes > calm*out.Days
+	return out
 }
 
 // shortFor returns the number of minutes with too few pods.
@@ -162,7 +187,7 @@ func shortFor(days []replay.Totals) (minutes int) {
 }
 
 // walk is a day, and how it is replayed with the advised settings: the same, unless a lower
-// minReplicas is advised.
+// minimum is advised.
 type walk struct {
 	*tuning.Day
 	review  *tuning.Review

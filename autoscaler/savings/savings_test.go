@@ -112,8 +112,8 @@ func TestALowTargetAndAHighMinimumAreNoticed(t *testing.T) {
 		t.Errorf("advice %+v with %.0f instead of %.0f replica-hours, want a target of 80 %%", s.Advice, s.Advised.ReplicaHours(), s.Today.ReplicaHours())
 	}
 	s = of(t, workload(16, 50, .8, office))
-	if s.Advice.MinReplicas < 3 || s.Advice.MinReplicas > 6 || s.Advised.ReplicaMinutes > .9*s.Today.ReplicaMinutes || s.Advised.UnderProvisionedMinutes > s.Today.UnderProvisionedMinutes+7 {
-		t.Errorf("advice %+v, %+v instead of %+v; want a lower minReplicas at night", s.Advice, s.Advised, s.Today)
+	if s.Advice.MinReplicas != 0 || s.Advice.OffPeakMinReplicas != 3 || s.Advised.ReplicaMinutes > .9*s.Today.ReplicaMinutes || s.Advised.UnderProvisionedMinutes > s.Today.UnderProvisionedMinutes+7 {
+		t.Errorf("advice %+v, %+v instead of %+v; want an off-peak minimum, because a lower minReplicas needs floors", s.Advice, s.Advised, s.Today)
 	}
 	// Three pods are enough at night, but too few when the work begins, at an hour that nobody knows.
 	s = of(t, workload(10, 20, .5, func(at time.Time) float64 {

@@ -46,6 +46,7 @@ type Size struct {
 	Today, Resized replay.Totals
 
 	workload *Workload // with that size
+	share    float64   // of today's cost, with its CPU request
 }
 
 // resizing is the share of the cost that another request must save: it restarts all pods.
@@ -84,7 +85,7 @@ func SizeOf(w *Workload, p *Pod, from, to time.Time) (*Size, error) {
 	if len(requests) == 0 {
 		return nil, nil
 	}
-	return &Size{requests, best.Target(), best.MinReplicas, best.MaxReplicas, today.days[judgedOn], best.days[judgedOn], best.Workload}, nil
+	return &Size{requests, best.Target(), best.MinReplicas, best.MaxReplicas, today.days[judgedOn], best.days[judgedOn], best.Workload, best.cost(judgedOn) / today.cost(judgedOn)}, nil
 }
 
 // Unproven returns what [SizeOf] would make of one request if all evidence were there, or nil. It shows

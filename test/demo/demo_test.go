@@ -42,6 +42,8 @@ type outcomes struct {
 	Today       outcome `json:"today"`
 	SelfScaling outcome `json:"selfScaling"`
 	Advised     outcome `json:"advised"`
+	Applied     outcome `json:"applied"`
+	Recommended outcome `json:"recommended"`
 	TunedHPA    outcome `json:"tunedHPA"`
 }
 
@@ -113,7 +115,7 @@ func TestDemoKeepsItsPromises(t *testing.T) {
 	share := func(o outcome) (bad, cost float64) {
 		return float64(o.BadMinutes) / float64(total.Today.BadMinutes), o.ReplicaHours / total.Today.ReplicaHours
 	}
-	bad, cost := share(total.Advised)
+	bad, cost := share(total.Applied)
 	tunedBad, tunedCost := share(total.TunedHPA)
 	t.Logf("bad minutes %.3f of those today (at most %.2f), replica-hours %.3f (at most %.2f); a tuned HPA alone: %.3f and %.3f", bad, maxBad, cost, maxCost, tunedBad, tunedCost)
 	if bad > maxBad || cost > maxCost {
@@ -123,6 +125,9 @@ func TestDemoKeepsItsPromises(t *testing.T) {
 		t.Errorf("an HPA alone that is tuned as well is better: %.3f of the bad minutes for %.3f of the replica-hours", tunedBad, tunedCost)
 	}
 	holdReadme(t, 100*(1-bad), 100*(cost-1))
+	if bad, cost := share(total.Recommended); bad > maxBad || cost > maxCost {
+		t.Errorf("as recommended, bad minutes are %.3f of those today and replica-hours %.3f, want at most %.2f and %.2f", bad, cost, maxBad, maxCost)
+	}
 
 	// A machine that is busy with something else is no reason to fail, so that
 	// only the processors' time is held to what was promised.

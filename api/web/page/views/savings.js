@@ -23,6 +23,12 @@ const measures = prices => [
   ...(prices ? [{value: 'cost', label: prices.currency ? `Cost (${prices.currency})` : 'Cost', write: cents, less: 'less', more: 'more'}] : []),
 ];
 
+// sums are the measures of several days.
+const sums = prices => [
+  ...measures(prices),
+  ...(prices ? [{value: 'costPerMonth', label: `${prices.currency || 'Cost'} a month`, write: cents, less: 'less', more: 'more'}] : []),
+];
+
 export function Savings() {
   const [chosen, choose] = address.useChosen({days: '30', by: 'service', namespace: '', mode: '', measure: 'badMinutes', pages: '1'});
   const asked = {days: chosen.days, by: chosen.by, namespace: chosen.namespace};
@@ -60,10 +66,10 @@ function Totals({data}) {
   return html`<p class="lead">${[
     data.mode === 'Auto' ? 'This compares what happened in mode Auto with a simulation of your autoscalers alone,' : 'This compares a simulation of mode Auto with what your autoscalers did alone in mode Shadow,',
     `on ${format.count(sum.knownDays, 'day')} with data. In a bad minute, the load is more than the Ready pods can serve. A replica-hour is one pod for one hour.`,
-    data.prices ? '' : 'To see costs in money, set the Helm value prices.'].join(' ')}</p>
+    data.prices ? 'A month is 30 days at the rate of those with data.' : 'To see costs in money, set the Helm value prices.'].join(' ')}</p>
     ${data.loading && html`<p class="note warn" role="status">The oldest days are still loading, so the totals are incomplete.</p>`}
     ${sum.incomplete && html`<p class="note">Pod starts and costs leave out the days that an earlier version of self-scaling recorded.</p>`}
-    <dl class="tiles savings">${measures(data.prices).map(m => html`<div key=${m.value}><dt>${m.label}</dt><dd><${Change} of=${sum} measure=${m} /></dd></div>`)}</dl>`;
+    <dl class="tiles savings">${sums(data.prices).map(m => html`<div key=${m.value}><dt>${m.label}</dt><dd><${Change} of=${sum} measure=${m} /></dd></div>`)}</dl>`;
 }
 
 const aDay = 86_400;
@@ -88,7 +94,7 @@ function Days({data, chosen, choose}) {
 }
 
 function Items({data, chosen, choose}) {
-  const all = measures(data.prices);
+  const all = sums(data.prices);
   const name = x => (x.service
     ? html`<a href=${address.write('components', {service: `${x.namespace || '-'}/${x.service}`})}>${x.service}</a><span class="sub">${x.namespace}</span>`
     : html`<a href=${address.write('savings', {days: chosen.days, mode: chosen.mode, namespace: x.namespace || '-'})}>${x.namespace || 'No namespace'}</a>`);

@@ -129,16 +129,42 @@ type ReportOptions struct {
 	Protection string
 	// Budget is that of a policy, in percent. It is nil for the default.
 	Budget *int32
-	Prices Prices
-	GPUs   float64 // of a pod, where the source does not know them
-	Output string  // TableOutput, CSVOutput or JSONOutput
+	// OffPeakMin is the offPeakMinReplicas to try instead of a lower minReplicas, or 0.
+	OffPeakMin int32
+	Prices     Prices
+	GPUs       float64 // of a pod, where the source does not know them
+	Output     string  // TableOutput, CSVOutput or JSONOutput
 	// Out is the file of a page with charts, or "". Write is a folder for policies and patches, or
 	// "".
 	Out, Write string
 }
 
 // Prices are those of what a pod requests for an hour. 0 means that a price is not known.
-type Prices struct{ CoreHour, GiBHour, GPUHour float64 }
+type Prices struct {
+	CoreHour, GiBHour, GPUHour float64
+	// Currency is their unit, or "".
+	Currency string
+}
+
+// Known reports whether there is a price.
+func (p Prices) Known() bool { return p.CoreHour+p.GiBHour+p.GPUHour > 0 }
+
+// currencyName matches the name or the sign of a currency.
+var currencyName = regexp.MustCompile(`^[\pL\p{Sc}.]{0,8}$`)
+
+// check returns an error for a price or a currency that is none. That of GPUs has a check of its own.
+func (p Prices) check(cmd *cobra.Command) error {
+	const most = 1e9
+	switch {
+	case !(0 <= p.CoreHour && p.CoreHour <= most && 0 <= p.GiBHour && p.GiBHour <= most):
+		return usagef(cmd, "--price-core-hour and --price-gib-hour must be from 0 to %.0f, but are %v and %v", most, p.CoreHour, p.GiBHour)
+	case !currencyName.MatchString(p.Currency):
+		return usagef(cmd, "--price-currency must be up to 8 letters or a sign, such as EUR or $, but is %q", p.Currency)
+	case p.Currency != "" && !p.Known():
+		return usagef(cmd, "--price-currency must be given together with a price, such as --price-core-hour 0.03")
+	}
+	return nil
+}
 
 // reportForms are the forms of the answer.
 var reportForms = []string{TableOutput, CSVOutput, JSONOutput}
@@ -157,7 +183,10 @@ nothing in your cluster.
 
 For each way, it prints the bad minutes and the cost. In a bad minute, the load is more than the
 Ready pods can serve, or queued work waits too long. The cost is in replica-hours (one pod for one
-hour) unless you give prices.
+hour) or, if you give prices, in money for a month.
+
+The recommendation is the largest saving that adds at most four bad minutes a week: a lower
+minReplicas, an off-peak minimum, a higher target, or several of them.
 
 The first week of usage is used only for learning. The floors for each later day are computed from
 the week before it.
@@ -180,17 +209,17 @@ for example the output of "helm template".
   selfscale report --history usage.csv --min 2 --max 40 --cpu-percent 60
 
   # in money, for a spreadsheet
-  selfscale report --history usage.csv --price-core-hour 0.03 --price-gib-hour 0.004 -o csv`,
+  selfscale report --history usage.csv --price-core-hour 0.03 --price-gib-hour 0.004 --price-currency EUR -o csv`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := check(); err != nil {
 				return err
 			}
-			if o.Prices.CoreHour < 0 || o.Prices.GiBHour < 0 {
-				return usagef(cmd, "--price-core-hour and --price-gib-hour must not be negative")
-			}
 			if v := o.Prices.GPUHour; !(v >= 0 && o.GPUs >= 0) || math.IsInf(v+o.GPUs, 0) {
 				return usagef(cmd, "--price-gpu-hour and --gpu-request must be numbers from 0 on, but are %v and %v", v, o.GPUs)
+			}
+			if err := o.Prices.check(cmd); err != nil {
+				return err
 			}
 			if o.Prices.GPUHour > 0 && o.History+o.Store != "" && !cmd.Flags().Changed("gpu-request") {
 				return usagef(cmd, "--price-gpu-hour must be given together with --gpu-request: a file and a store do not know the GPUs")
@@ -201,7 +230,11 @@ for example the output of "helm template".
 			if cmd.Flags().Changed("budget") {
 				o.Budget = &budget
 			}
-			if err := refused(cmd, &schemas.Settings{Budget: o.Budget}, policyFlag); err != nil {
+			stated := schemas.Settings{Budget: o.Budget}
+			if cmd.Flags().Changed("off-peak-min") {
+				stated.OffPeakMinReplicas = &o.OffPeakMin
+			}
+			if err := refused(cmd, &stated, policyFlag); err != nil {
 				return err
 			}
 			if err := checkOutput(cmd, o.Output, reportForms); err != nil {
@@ -215,10 +248,12 @@ for example the output of "helm template".
 	registerOutput(cmd, &o.Output, reportForms)
 	flags.StringVar(&o.Out, "out", "", "write an HTML report with charts to this `file`, such as report.html")
 	flags.StringVar(&o.Write, "write", "", "write the recommendations to this `folder`, as ScalingPolicies and as patches for HPAs and pod requests")
-	flags.Float64Var(&o.Prices.CoreHour, "price-core-hour", 0, "`price` of a CPU core for an hour, in any currency")
+	flags.Float64Var(&o.Prices.CoreHour, "price-core-hour", 0, "`price` of a CPU core for an hour, which turns costs into money for a month")
 	flags.Float64Var(&o.Prices.GiBHour, "price-gib-hour", 0, "`price` of a GiB of memory for an hour")
 	flags.Float64Var(&o.Prices.GPUHour, "price-gpu-hour", 0, "`price` of a GPU for an hour")
+	flags.StringVar(&o.Prices.Currency, "price-currency", "", "`name` of the currency of the prices, such as EUR")
 	flags.Float64Var(&o.GPUs, "gpu-request", 0, "`number` of GPUs that a pod requests, if the usage data does not include it or the pod uses a fraction of a GPU")
+	flags.Int32Var(&o.OffPeakMin, "off-peak-min", 0, "keep each minReplicas, and try this offPeakMinReplicas: the lowest `number` to which self-scaling may lower it in quiet hours (default: try both a lower minReplicas and an off-peak minimum of 3)")
 	registerProtection(cmd, &o.Protection)
 	flags.Int32Var(&budget, "budget", 100*schemas.DefaultBudget, "the most that floors may add to the replica-hours of the HPA alone, in `percent`, as in a ScalingPolicy")
 	return cmd

@@ -14,6 +14,7 @@ type Table struct {
 	columns []Column
 	rows    [][]string // the headings first; a nil row is a rule
 	most    int        // characters in a line of the last column, or 0 for any number
+	first   int        // characters of a first cell beside the others, or 0 for any number
 }
 
 // Column is one column of a [Table]. See [Left], [Right] and [Wide].
@@ -93,8 +94,27 @@ func (t *Table) Narrow(width int) {
 // Wrap breaks the last column at spaces, so that its lines have at most so many characters.
 func (t *Table) Wrap(most int) { t.most = most }
 
-// lines returns the lines of a row.
+// Fit gives a first cell a line of its own if the table would otherwise be wider than a width. Names stay whole.
+func (t *Table) Fit(width int) {
+	for _, other := range t.widths()[1:] {
+		width -= other + len(gap)
+	}
+	t.first = max(width, utf8.RuneCountInString(t.columns[0].heading))
+}
+
+// above returns a first cell that needs a line of its own, or "".
+func (t *Table) above(row []string) string {
+	if row == nil || t.first == 0 || utf8.RuneCountInString(row[0]) <= t.first {
+		return ""
+	}
+	return row[0]
+}
+
+// lines returns the lines of a row, without [Table.above].
 func (t *Table) lines(row []string) [][]string {
+	if t.above(row) != "" {
+		row = append([]string{""}, row[1:]...)
+	}
 	if row == nil || t.most == 0 {
 		return [][]string{row}
 	}
@@ -164,6 +184,9 @@ func (t *Table) PrintNew(w io.Writer, seen map[string]bool) error {
 				continue
 			}
 			seen[key] = true
+		}
+		if name := t.above(row); name != "" {
+			b.WriteString(name + "\n")
 		}
 		for _, cells := range t.lines(row) {
 			var line strings.Builder

@@ -37,7 +37,45 @@ func Balance(ctx context.Context, o cli.BalanceOptions, c cli.Console) error {
 	if done, err := cli.WriteAnswer(c.Out, o.Output, balance{cli.List[wire.BalanceDay]{Items: b.Days}, b}); done {
 		return err
 	}
-	return tellBalance(c, o.Output, b, o.Component != nil)
+	if err := tellBalance(c, o.Output, b, o.Component != nil); err != nil {
+		return err
+	}
+	savings, err := api.Savings(ctx, client.Query{Namespace: q.Namespace, Service: q.Service, Page: 1})
+	if schemas.CodeOf(err) == schemas.CodeNotFound { // an older server
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return tellMoney(c, savings, q.Service)
+}
+
+// tellMoney says what each mode saves or costs in a month, if the installation has prices. Savings are known for
+// a group, and not for each of its workloads.
+func tellMoney(c cli.Console, s *wire.Savings, group string) error {
+	whose := "the workloads"
+	if group != "" {
+		whose += " of the group " + group
+	}
+	for _, m := range []struct {
+		sum        *wire.SavingsSum
+		mode, verb string
+	}{{&s.Auto, "In mode Auto, ", "cost"}, {&s.Shadow, "If they were switched from Shadow to Auto, ", "would cost"}} {
+		month := m.sum.CostPerMonth
+		if month == nil || s.Prices == nil {
+			continue
+		}
+		change := "less"
+		if month.Saved < 0 {
+			change = "more"
+		}
+		text := fmt.Sprintf("%s%s %s %.2f %s %s than under their HPAs alone: %.2f instead of %.2f, at the rate of %s with data.", m.mode, whose, m.verb,
+			math.Abs(month.Saved), strings.TrimSpace(s.Prices.Currency+" a month"), change, month.With, month.Alone, replicas.Count(int32(m.sum.KnownDays), "day"))
+		if _, err := fmt.Fprintf(c.Out, "\n%s\n", wrap(text, "", c.LineWidth())); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // balance is a list of days in JSON and YAML. It also has the fields of the REST interface, in

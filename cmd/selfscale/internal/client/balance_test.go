@@ -31,6 +31,19 @@ func TestBalance(t *testing.T) {
 	}
 }
 
+func TestBalanceEndsWithTheMoneyOfAMonth(t *testing.T) {
+	got, err := ask(t, map[string]string{
+		"GET /v1/balance": `{"days": [{"day": "2026-03-08T00:00:00Z", "auto": {"components": 1}}]}`,
+		"GET /v1/savings": `{"prices": {"currency": "CHF"}, "auto": {"knownDays": 9, "costPerMonth": {"with": 90, "alone": 120, "saved": 30}}, "shadow": {"knownDays": 1, "costPerMonth": {"with": 12, "alone": 10, "saved": -2}}}`,
+	}, func(o cli.ServerOptions, c cli.Console) error {
+		return client.Balance(context.Background(), cli.BalanceOptions{ServerOptions: o}, c)
+	})
+	got = strings.Join(strings.Fields(got), " ")
+	if err != nil || !strings.Contains(got, "cost 30.00 CHF a month less than under their HPAs alone: 90.00 instead of 120.00") || !strings.Contains(got, "would cost 2.00 CHF a month more") {
+		t.Errorf("%v\n%s", err, got)
+	}
+}
+
 // A program reads the days as it reads every other list.
 func TestBalanceIsAList(t *testing.T) {
 	got, err := ask(t, map[string]string{"GET /v1/balance": `{"days": [{"day": "2026-03-08T00:00:00Z"}], "components": []}`}, func(o cli.ServerOptions, c cli.Console) error {

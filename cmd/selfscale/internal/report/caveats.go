@@ -19,25 +19,27 @@ const (
 // misses reports whether the replay is far from the pods that there really were.
 func (w *Workload) misses() bool { return w.Match != nil && *w.Match < fits }
 
-// verdict returns the advice with its warning.
-func (w *Workload) verdict() string {
-	text := w.Advice.Text
+// verdicts returns the steps of the advice, and its warnings.
+func (w *Workload) verdicts() []string {
+	if w.Advice.Skipped {
+		return []string{w.Advice.Text}
+	}
+	all := strings.Split(w.Advice.Text, "; ")
 	if w.Size != nil {
-		text += "; resize the pods (see below)"
+		all = append(all, "resize the pods (see below)")
 	}
 	switch {
 	case w.misses():
-		return fmt.Sprintf("%s (doubtful: the simulated number of pods matches the real one in only %d %% of the minutes)", text, *w.Match)
+		all = append(all, fmt.Sprintf("doubtful: the simulated number of pods matches the real one in only %d %% of the minutes", *w.Match))
 	case w.AtLeast && w.Advice.SelfScaling:
-		return text + " (the cost may be higher, see below)"
+		all = append(all, "the cost may be higher (see below)")
 	}
-	return text
+	return all
 }
 
 // bargains returns a line for the bursty workloads and one for the steady ones, which gain different
 // things. It is empty unless there are both.
-func (r *Report) bargains() string {
-	out := ""
+func (r *Report) bargains() (lines []string) {
 	for _, kind := range []string{"bursty", "steady"} {
 		part, n := Report{Priced: r.Priced}, 0
 		for i := range r.Workloads {
@@ -47,23 +49,43 @@ func (r *Report) bargains() string {
 			}
 		}
 		if n == 0 {
-			return ""
+			return nil
 		}
 		rule := map[string]string{"bursty": "over", "steady": "up to"}[kind]
-		out += fmt.Sprintf("    %s (%s %d bad minutes a week): %s.\n", counted(n, kind+" workload", kind+" workloads"), rule, calm, part.compared(&part.Total.Recommended))
+		lines = append(lines, fmt.Sprintf("As recommended, for %s (%s %d bad minutes a week): %s.", counted(n, kind+" workload", kind+" workloads"), rule, calm, part.compared(&part.Total.Recommended)))
 	}
-	return out
+	return lines
 }
 
-// withheld returns the notes on savings that a safety rule holds back.
+// withheld returns the notes on savings that a safety rule holds back. The first sentence of each has all
+// conditions. The others say how to meet them, and are not repeated.
 func (r *Report) withheld() (notes []string) {
+	said := map[string]bool{}
 	for i := range r.Workloads {
 		for _, text := range r.Workloads[i].Withheld {
-			notes = append(notes, fmt.Sprintf("Not recommended yet for %s: %s.", r.Workloads[i].of.label(), text))
+			sentences := strings.Split(text, ". ")
+			note := fmt.Sprintf("Not recommended yet for %s: %s.", r.Workloads[i].of.label(), sentences[0])
+			for _, remedy := range sentences[1:] {
+				if !said[remedy] {
+					note += " " + remedy + "."
+				}
+				said[remedy] = true
+			}
+			notes = append(notes, note)
 		}
 	}
 	if len(notes) > maxRows {
 		notes = append(notes[:maxRows], fmt.Sprintf("%d more savings are not recommended yet; -o json has all of them.", len(notes)-maxRows))
+	}
+	return notes
+}
+
+// instead returns the notes on off-peak minimums that could replace a recommended minReplicas.
+func (r *Report) instead() (notes []string) {
+	for i := range r.Workloads {
+		if w := &r.Workloads[i]; w.saving != nil && w.saving.Instead != "" && len(notes) < maxRows {
+			notes = append(notes, fmt.Sprintf("For %s, there is another way: %s.", w.of.label(), w.saving.Instead))
+		}
 	}
 	return notes
 }
@@ -88,14 +110,14 @@ func (r *Report) unpatched() (notes []string) {
 		return notes
 	}
 	return append(notes, fmt.Sprintf("--write has no patch for a change to %s. A patch needs the object that it changes, and that object must not be managed by a Kubernetes operator. "+
-		"Pass the autoscaler and its workload with --hpa, such as the output of %q.", someOf(names), manifests.Export))
+		"Pass the autoscaler and its workload with --hpa, such as the output of `%s`.", someOf(names), manifests.Export))
 }
 
 // caveats returns the notes on the capacities that were taken, and on replays that miss.
 func (r *Report) caveats() []string {
-	var notes, missed, limited, coarse, overBudget, lowered []string
+	var notes, missed, limited, coarse, overBudget, lowered, offPeak []string
 	var enough float64 // the budget for all of them
-	taken := map[string][]string{}
+	taken, conditions := map[string][]string{}, map[string][]string{}
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		if w.Capacity != "" {
@@ -104,6 +126,9 @@ func (r *Report) caveats() []string {
 				capacity = "a CPU usage of " + capacity
 			}
 			taken[capacity] = append(taken[capacity], w.of.label())
+		}
+		if w.condition != "" {
+			conditions[w.condition] = append(conditions[w.condition], w.of.label())
 		}
 		if w.AtLeast {
 			limited = append(limited, w.of.label())
@@ -116,6 +141,9 @@ func (r *Report) caveats() []string {
 		}
 		if w.Advice.MinReplicas > 0 && w.of.rules == nil {
 			lowered = append(lowered, w.of.label())
+		}
+		if w.Advice.OffPeakMinReplicas > 0 {
+			offPeak = append(offPeak, w.of.label())
 		}
 		if w.misses() {
 			missed = append(missed, w.of.label())
@@ -131,6 +159,9 @@ func (r *Report) caveats() []string {
 	if len(notes) > 0 && r.Workloads[0].of.capacity == nil && slices.ContainsFunc(r.Workloads, func(w Workload) bool { return w.CapacityPercent > 0 }) {
 		notes[len(notes)-1] += " To state another capacity, use selfscale report --peak-percent."
 	}
+	for _, condition := range slices.Sorted(maps.Keys(conditions)) {
+		notes = append(notes, fmt.Sprintf("--tuning apply would raise the target of %s. Its total holds only %s.", someOf(conditions[condition]), condition))
+	}
 	if len(limited) > 0 {
 		notes = append(notes, fmt.Sprintf("A CPU limit or a saturated thread hides how high the peaks of %s are. Floors that cover them cost at least what is shown, and at most their budget.", someOf(limited)))
 	}
@@ -142,6 +173,10 @@ func (r *Report) caveats() []string {
 	}
 	if len(lowered) > 0 {
 		notes = append(notes, fmt.Sprintf("The PodDisruptionBudgets of %s are not known. Keep minReplicas above their minAvailable, or no node can be drained at night.", someOf(lowered)))
+	}
+	if len(offPeak) > 0 {
+		notes = append(notes, fmt.Sprintf("With offPeakMinReplicas, self-scaling lowers the minReplicas of %s in quiet hours. If every part of self-scaling is gone at night, "+
+			"the HPA scales from the lowered minimum until a deployment or selfscale release. A tool that corrects drift must ignore minReplicas.", someOf(offPeak)))
 	}
 	if len(missed) > 0 {
 		notes = append(notes, fmt.Sprintf("Warning: the simulated number of pods differs from the real one for %s. The requests or the autoscaler may have changed, or something else sets the replicas.", someOf(missed)))

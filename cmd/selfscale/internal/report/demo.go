@@ -48,16 +48,11 @@ func Demo(ctx context.Context, o cli.DemoOptions, c cli.Console) error {
 	if err := out.Commit(); err != nil {
 		return err
 	}
-	if err := r.writeTable(c.Out); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(c.Out, `
-Open %s/%s to see charts of the worst six hours of each workload.
-
-To get this report for your own workloads, without installing or changing anything, run:
-  selfscale report
-`, out.Path(), pageFile)
-	return err
+	return r.writeTable(c.Out, []string{
+		fmt.Sprintf("Open %s/%s to see charts of the worst six hours of each workload.", out.Path(), pageFile),
+		"To get this report for your own workloads, without installing or changing anything, run:",
+		"  selfscale report",
+	})
 }
 
 // recorded returns the workloads that ship with the program.

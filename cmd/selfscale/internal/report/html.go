@@ -29,6 +29,8 @@ type page struct {
 	*Report
 	Days       int       `json:"days"`
 	Conclusion []string  `json:"conclusion"`
+	Unit       string    `json:"unit"`     // of the costs
+	Monthly    string    `json:"monthly"`  // says the money that the recommendations save, if there are prices
 	Mornings   []morning `json:"mornings"` // in the order of the workloads
 }
 
@@ -39,6 +41,7 @@ const maxMornings = 100
 type morning struct {
 	Settings string     `json:"settings"`
 	Label    string     `json:"label"`
+	With     string     `json:"with"`  // says what Advised and Floor are the replay of
 	Start    int64      `json:"start"` // seconds since 1970
 	Need     []*float64 `json:"need"`  // pods, null where the demand is not known
 	Today    []int32    `json:"today"` // Ready pods
@@ -55,7 +58,7 @@ func (r *Report) writeHTML(w io.Writer) error {
 	if err != nil {
 		return schemas.WithCode(schemas.CodeInternal, err)
 	}
-	p := page{Report: r, Days: int(r.To.Sub(r.From) / day), Conclusion: strings.Split(r.conclusion(), "\n")}
+	p := page{Report: r, Days: int(r.To.Sub(r.From) / day), Conclusion: r.conclusion(), Unit: r.shortUnit(), Monthly: r.monthly()}
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		if i < maxMornings {
@@ -79,6 +82,12 @@ func drawn(w *Workload) morning {
 	}
 	m := &w.saving.Morning
 	out.Start = m.Start.Unix()
+	with := m.Floors
+	out.With = "floors"
+	if w.borrows {
+		with = m.Advised
+		out.With = strings.Join(append([]string{"floors and nightly tuning"}, m.Bounds...), ", ")
+	}
 	for i, need := range m.Need {
 		var known *float64
 		if !math.IsNaN(need) {
@@ -87,10 +96,10 @@ func drawn(w *Workload) morning {
 		}
 		out.Need = append(out.Need, known)
 		out.Today = append(out.Today, m.Today[i].Ready)
-		out.Advised = append(out.Advised, m.Advised[i].Ready)
-		out.Floor = append(out.Floor, m.Advised[i].MinReplicas)
+		out.Advised = append(out.Advised, with[i].Ready)
+		out.Floor = append(out.Floor, with[i].MinReplicas)
 	}
-	out.BadToday, out.BadAdvised = bad(m.Today), bad(m.Advised)
+	out.BadToday, out.BadAdvised = bad(m.Today), bad(with)
 	return out
 }
 

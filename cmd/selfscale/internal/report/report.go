@@ -7,13 +7,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"runtime"
 	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/savings"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
@@ -46,29 +46,25 @@ func Run(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 			return err
 		}
 	}
-	said := ""
+	var said []string
 	if o.Write != "" {
 		policies, patches, err := r.writeFiles(o.Write, o.Protection, o.Budget)
 		if err != nil {
 			return err
 		}
-		said = fmt.Sprintf("%s has %s and %s.", o.Write, counted(policies, "ScalingPolicy", "ScalingPolicies"), counted(patches, "patch", "patches"))
+		text := fmt.Sprintf("%s has %s and %s.", o.Write, counted(policies, "ScalingPolicy", "ScalingPolicies"), counted(patches, "patch", "patches"))
 		if policies+patches > 0 {
-			said += " Read them before you apply them."
+			text += " Read them before you apply them."
 		}
-		said += "\n"
+		said = append(said, text)
 	}
 	if others := c.Warn(r.Notes, o.Output == cli.CSVOutput); o.Output == cli.TableOutput {
 		r.Notes = others
 	}
-	if err := r.write(c.Out, o.Output); err != nil || o.Output != cli.TableOutput {
-		return err
-	}
 	if o.Out != "" {
-		said += fmt.Sprintf("%s has charts of the worst six hours of each workload.\n", o.Out)
+		said = append(said, o.Out+" has charts of the worst six hours of each workload.")
 	}
-	_, err = io.WriteString(c.Out, said)
-	return err
+	return r.write(c.Out, o.Output, said)
 }
 
 func read(ctx context.Context, o *cli.UsageOptions, c cli.Console) (in *input, err error) {
@@ -111,7 +107,9 @@ type Report struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 	// Priced says that the costs are in money.
-	Priced    bool       `json:"priced"`
+	Priced bool `json:"priced"`
+	// Currency is that of the prices, if the user has named it.
+	Currency  string     `json:"currency,omitempty"`
 	Total     Outcomes   `json:"total"`
 	Workloads []Workload `json:"workloads"`
 	// Sizes is what the advice on the size of pods saves. Of the totals, only Recommended includes it.
@@ -129,7 +127,7 @@ type Outcomes struct {
 	Advised     Outcome `json:"advised"`
 	TunedHPA    Outcome `json:"tunedHPA"`
 	Recommended Outcome `json:"recommended"`
-	// Applied is with tuning: apply and nothing else. Advised may also have a lower minReplicas, which only people set.
+	// Applied is with tuning: apply and nothing else. Advised also has the recommended minimums, which only people set.
 	Applied Outcome `json:"applied"`
 }
 
@@ -142,6 +140,8 @@ type Outcome struct {
 	PodStarts    int     `json:"podStarts"`
 	// Cost is in money, or 0 without prices.
 	Cost float64 `json:"cost,omitempty"`
+	// CostPerMonth is what 30 such days cost.
+	CostPerMonth float64 `json:"costPerMonth,omitempty"`
 	// SizedHours counts the hours of a pod with another CPU request in proportion to it. Only Recommended has it.
 	SizedHours float64 `json:"sizedHours,omitempty"`
 }
@@ -174,6 +174,9 @@ type Workload struct {
 
 	of     *workload
 	saving *savings.Saving
+	// borrows says that tuning: apply can set its target and window. Condition is that of the highest such target, or "".
+	borrows   bool
+	condition string
 }
 
 // Advice says what to change.
@@ -184,12 +187,16 @@ type Advice struct {
 	SelfScaling bool  `json:"selfScaling"`
 	CPUPercent  int   `json:"cpuPercent,omitempty"`
 	MinReplicas int32 `json:"minReplicas,omitempty"`
+	// OffPeakMinReplicas is that setting of its policy.
+	OffPeakMinReplicas int32 `json:"offPeakMinReplicas,omitempty"`
 	// LoadTarget is the target for a load other than CPU, for each pod.
 	LoadTarget float64 `json:"loadTarget,omitempty"`
 	// StabilizationSeconds is the stabilization window for scaling down.
 	StabilizationSeconds int32 `json:"stabilizationSeconds,omitempty"`
 	// Apply says that self-scaling should set target and window, and give them back with its floors.
 	Apply bool `json:"apply,omitempty"`
+	// MaxTargetPercent is the maxTarget of its policy, if the default would add too many bad minutes.
+	MaxTargetPercent int32 `json:"maxTargetPercent,omitempty"`
 	// Skipped says that the workload was not replayed. Text says why.
 	Skipped bool `json:"skipped,omitempty"`
 }
@@ -222,7 +229,7 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 	if err != nil {
 		return nil, err
 	}
-	r := &Report{Source: in.Source, From: from, To: in.To, Priced: o.Prices != cli.Prices{}, Workloads: make([]Workload, len(in.Workloads)), Notes: in.Notes}
+	r := &Report{Source: in.Source, From: from, To: in.To, Priced: o.Prices.Known(), Currency: o.Prices.Currency, Workloads: make([]Workload, len(in.Workloads)), Notes: in.Notes}
 	stage := c.Progress.Stage("simulating", len(in.Workloads))
 	defer stage.Fail()
 	g, ctx := errgroup.WithContext(ctx)
@@ -262,7 +269,7 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 			cmp.Compare(b.Today.ReplicaHours, a.Today.ReplicaHours), cmp.Compare(a.of.label(), b.of.label()),
 		)
 	})
-	r.Notes = slices.Concat(r.sizes(), r.withheld(), r.Notes, r.caveats())
+	r.Notes = slices.Concat(r.sizes(), r.withheld(), r.instead(), r.Notes, r.caveats())
 	return r, nil
 }
 
@@ -287,6 +294,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 		return out, nil
 	}
 	described := w.replayed(in.From)
+	described.OffPeakMin = o.OffPeakMin
 	if o.Budget != nil {
 		described.Budget = float64(*o.Budget) / 100
 	}
@@ -300,7 +308,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	if o.History+o.Store != "" || w.sharesGPU || w.main == "" {
 		w.gpus = o.GPUs
 	}
-	size, err := out.size(described, from, in.To, o.Prices)
+	size, err := out.size(described, s, from, in.To, o.Prices)
 	if size != nil && err == nil {
 		err = s.Resize(size, from, in.To, tuning.PriceOf(o.Protection))
 	}
@@ -316,12 +324,15 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	out.saving, out.Days, out.AtLeast = s, s.Days, s.Capped
 	price := podPrice(w, o.Prices)
 	out.Outcomes = Outcomes{outcome(&s.Today, price), outcome(&s.Floors, price), outcome(&s.Advised, price), outcome(&s.Tuned, price), w.resized(&s.Recommended, size, o.Prices), outcome(&s.Applied, price)}
-	if held := s.Advice.Withheld; held != "" {
-		out.Withheld = append(out.Withheld, withFlags.Replace(held))
+	out.Withheld = append(out.Withheld, s.Withheld...)
+	out.borrows = described.Borrows()
+	if s.HighestTarget > 0 {
+		out.condition = described.Condition(s.HighestTarget)
 	}
 	out.Advice = Advice{
 		Text: s.Advice.Text, SelfScaling: s.Advice.Floors, CPUPercent: int(100*s.Advice.Target + .5), MinReplicas: s.Advice.MinReplicas,
 		StabilizationSeconds: int32(s.Advice.Stabilization / time.Second), Apply: s.Advice.Apply, Skipped: s.Days == 0,
+		OffPeakMinReplicas: s.Advice.OffPeakMinReplicas, MaxTargetPercent: int32(100*s.Advice.MaxTarget + .5),
 	}
 	if out.Load != nil {
 		out.Advice.CPUPercent, out.Advice.LoadTarget = 0, s.Advice.Target*out.Load.PerPod
@@ -355,7 +366,13 @@ func (w *workload) resized(t *replay.Totals, size *savings.Size, prices cli.Pric
 }
 
 func outcome(t *replay.Totals, price float64) Outcome {
-	return Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), PodStarts: t.Starts, Cost: t.ReplicaHours() * price}
+	cost := t.ReplicaHours() * price
+	return Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), PodStarts: t.Starts, Cost: cost, CostPerMonth: perMonth(cost, t.Minutes)}
+}
+
+// perMonth returns what a month costs at the rate of some minutes.
+func perMonth(cost float64, minutes int) float64 {
+	return cost * wire.Month.Minutes() / float64(max(1, minutes))
 }
 
 func (o *Outcomes) add(x *Outcomes) {
@@ -364,6 +381,7 @@ func (o *Outcomes) add(x *Outcomes) {
 		p[0].ReplicaHours += p[1].ReplicaHours
 		p[0].PodStarts += p[1].PodStarts
 		p[0].Cost += p[1].Cost
+		p[0].CostPerMonth += p[1].CostPerMonth
 		p[0].SizedHours += p[1].SizedHours
 	}
 }

@@ -33,11 +33,13 @@ type Saved struct {
 	Cores float64 `json:"cores"`
 	GiB   float64 `json:"gib"`
 	Money float64 `json:"money,omitempty"`
+	// MoneyPerMonth is that of 30 such days.
+	MoneyPerMonth float64 `json:"moneyPerMonth,omitempty"`
 }
 
 // size replays other sizes of the pods. It returns the one that there is evidence for, or nil, and
-// notes the one that a rule holds back.
-func (x *Workload) size(d *savings.Workload, from, to time.Time, prices cli.Prices) (*savings.Size, error) {
+// notes the one that a rule holds back. The CPU request stays if the other advice saves more.
+func (x *Workload) size(d *savings.Workload, advised *savings.Saving, from, to time.Time, prices cli.Prices) (*savings.Size, error) {
 	w, weights := x.of, prices
 	if prices.CoreHour == 0 {
 		weights = cli.Prices{CoreHour: 1, GiBHour: 1. / 8, GPUHour: 30} // about those of the large clouds
@@ -48,6 +50,10 @@ func (x *Workload) size(d *savings.Workload, from, to time.Time, prices cli.Pric
 	}
 	proven := w.proven()
 	s, err := savings.SizeOf(d, &proven, from, to)
+	if advised.Beats(s) {
+		proven.KeepsCPU = true
+		s, err = savings.SizeOf(d, &proven, from, to)
+	}
 	if s != nil {
 		x.Size = w.describeSize(s, to.Sub(from), prices)
 	}
@@ -57,9 +63,9 @@ func (x *Workload) size(d *savings.Workload, from, to time.Time, prices cli.Pric
 		}
 		var held *savings.Size
 		held, err = savings.Unproven(d, w.pod, r, from, to)
-		if held != nil && held.Requests[r] < cmp.Or(cmp.Or(s, &savings.Size{}).Requests[r], w.pod.Requests[r]) {
+		if held != nil && !advised.Beats(held) && held.Requests[r] < cmp.Or(cmp.Or(s, &savings.Size{}).Requests[r], w.pod.Requests[r]) {
 			size := w.describeSize(held, to.Sub(from), prices)
-			x.Withheld = append(x.Withheld, fmt.Sprintf("a change to %s would %s, but %s", size.Text, size.Saved.spell(false), w.rule(r)))
+			x.Withheld = append(x.Withheld, fmt.Sprintf("a change to %s would %s, but %s", size.Text, size.Saved.spell(nil), w.rule(r)))
 		}
 	}
 	return s, err
@@ -74,7 +80,8 @@ func (w *workload) describeSize(s *savings.Size, period time.Duration, prices cl
 		return w.reserves(r)*fewer + (p.Requests[r]-cmp.Or(s.Requests[r], p.Requests[r]))*s.Resized.ReplicaHours()
 	}
 	cores, memory := saved(schemas.CPU), saved(schemas.Memory)/gib
-	out.Saved = Saved{cores / hours, memory / hours, cores*prices.CoreHour + memory*prices.GiBHour + w.gpus*fewer*prices.GPUHour}
+	money := cores*prices.CoreHour + memory*prices.GiBHour + w.gpus*fewer*prices.GPUHour
+	out.Saved = Saved{cores / hours, memory / hours, money, perMonth(money, int(period.Minutes()))}
 	var parts []string
 	if v := s.Requests[schemas.CPU]; v > 0 {
 		out.CPUPercent, out.MinReplicas, out.MaxReplicas = int(math.Round(100*s.Target)), s.MinReplicas, s.MaxReplicas
@@ -104,7 +111,7 @@ func (r *Report) sizes() (notes []string) {
 		}
 		lessMemory = lessMemory || w.Size.Requests[schemas.Memory] > 0 && w.Size.Saved.GiB > 0
 		sum := cmp.Or(r.Sizes, &Saved{})
-		r.Sizes = &Saved{sum.Cores + w.Size.Saved.Cores, sum.GiB + w.Size.Saved.GiB, sum.Money + w.Size.Saved.Money}
+		r.Sizes = &Saved{sum.Cores + w.Size.Saved.Cores, sum.GiB + w.Size.Saved.GiB, sum.Money + w.Size.Saved.Money, sum.MoneyPerMonth + w.Size.Saved.MoneyPerMonth}
 		if len(notes) < maxRows {
 			notes = append(notes, fmt.Sprintf("  %s: %s.", w.of.label(), w.Size.Text))
 		}
@@ -115,11 +122,12 @@ func (r *Report) sizes() (notes []string) {
 	if lessMemory && time.Since(r.To) > 2*day {
 		notes = append(notes, fmt.Sprintf("Warning: the usage ends on %s. Before you lower memory, check that pods have not needed more since.", r.lastDay().Format("2 January 2006")))
 	}
-	return append([]string{"Compared with today's requests, resized pods would " + r.Sizes.spell(r.Priced) + ":"}, notes...)
+	return append([]string{"Without any other change, resized pods would " + r.Sizes.spell(r) + ":"}, notes...)
 }
 
-// spell says what is saved, such as "save 2.00 cores, and cost 0.50 more GiB".
-func (s *Saved) spell(priced bool) string {
+// spell says what is saved, such as "save 2.00 cores, and cost 0.50 more GiB". It names the money if there is
+// a report with prices.
+func (s *Saved) spell(r *Report) string {
 	var parts []string
 	add := func(saved float64, unit string) {
 		if saved < 0 {
@@ -130,8 +138,8 @@ func (s *Saved) spell(priced bool) string {
 	}
 	add(s.Cores, "cores")
 	add(s.GiB, "GiB of memory")
-	if priced {
-		add(s.Money, "at your prices on these days")
+	if r != nil && r.Priced {
+		add(s.MoneyPerMonth, r.money())
 	}
 	return strings.Join(parts, ", and ")
 }

@@ -29,7 +29,7 @@ func TestAReportOnTheStoreOfAnInstallation(t *testing.T) {
 	}
 	out := run(t, cli.ReportOptions{UsageOptions: cli.UsageOptions{Store: folder}, Output: cli.TableOutput})
 	for _, want := range []string{
-		"7 days of 2 workloads, 9 March to 15 March 2026 (UTC), from store " + folder,
+		"7 days of 2 workloads, 9 March to 15 March 2026 (UTC), from store", folder,
 		"prod/shop/web     3-40 at 80 % ", "switch to Auto",
 		"prod/shop/worker  2-9 ", "not simulated: it also scales on other metrics",
 	} {

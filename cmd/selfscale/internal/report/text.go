@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
@@ -18,8 +19,8 @@ import (
 // maxRows is the largest number of workloads in the table on the screen.
 const maxRows = 40
 
-// adviceWidth is the length of a line of advice.
-const adviceWidth = 46
+// width is the length of a line, and settingsWidth that of the column with the settings of the HPA.
+const width, settingsWidth = 100, 16
 
 // few is the number of minutes below which a change in percent says nothing.
 const few = 20
@@ -28,45 +29,30 @@ const few = 20
 const badMinutes = "bad min: minutes in which the load was more than the Ready pods could serve"
 
 // aboutColumns explains the pairs of columns that are compared with the HPA today.
-const aboutColumns = `floors only: the same HPA in mode Auto, in which self-scaling raises its minReplicas ahead of the load
-as recommended: the result if you follow the recommendation in that row`
+const aboutColumns = `floors only: the same HPA in mode Auto, where self-scaling raises minReplicas ahead of the load
+as recommended: the result if you follow the recommendations that the row refers to`
 
-// write writes the report in one of its forms.
-func (r *Report) write(w io.Writer, form string) error {
+// write writes the report in one of its forms. Only the table has the lines that are said.
+func (r *Report) write(w io.Writer, form string, said []string) error {
 	if form == cli.CSVOutput {
 		return r.writeCSV(w)
 	}
 	if done, err := cli.WriteAnswer(w, form, r); done {
 		return err
 	}
-	return r.writeTable(w)
+	return r.writeTable(w, said)
 }
 
-func (r *Report) writeTable(w io.Writer) error {
+// writeTable writes the table, what explains it, some lines that are said about files, and last the conclusion.
+func (r *Report) writeTable(w io.Writer, said []string) error {
 	if len(r.Workloads) == 0 {
-		_, err := fmt.Fprintf(w, "There is no workload in %s.\n", r.Source)
+		return writeParagraphs(w, []string{"There is no workload in " + r.Source + "."}, said)
+	}
+	table, recommendations := r.table()
+	if _, err := fmt.Fprintf(w, "%s\n\n", wrapped(r.headline(), "")); err != nil {
 		return err
 	}
-	columns := []cli.Column{cli.Left("workload"), cli.Left("HPA")}
-	for _, heading := range []string{"HPA today", "floors only", "as recommended"} {
-		columns = append(columns, cli.Pair(heading, cli.Right("bad min"), cli.Right("cost"))...)
-	}
-	t := cli.NewTable(append(columns, cli.Left("recommendation"))...)
-	for i := range r.Workloads[:min(len(r.Workloads), maxRows)] {
-		x := &r.Workloads[i]
-		cells := []string{"-", "-", "-", "-", "-", "-"}
-		if !x.Advice.Skipped {
-			cells = r.cells(&x.Outcomes, false)
-		}
-		t.Row(slices.Concat([]string{x.of.label(), strings.TrimSuffix(x.of.settings(), " cpu")}, cells, []string{x.verdict()})...)
-	}
-	t.Rule()
-	t.Row(append([]string{"total", ""}, r.cells(&r.Total, false)...)...)
-	t.Wrap(adviceWidth)
-	if _, err := fmt.Fprintf(w, "%s\n\n", r.headline()); err != nil {
-		return err
-	}
-	if err := t.Print(w); err != nil {
+	if err := table.Print(w); err != nil {
 		return err
 	}
 	if n := len(r.Workloads) - maxRows; n > 0 {
@@ -74,11 +60,93 @@ func (r *Report) writeTable(w io.Writer) error {
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(w, "\n%s\ncost: %s; percentages compare with the HPA today\n%s\n\n%s\n", badMinutes, r.unit(), aboutColumns, r.conclusion())
-	if err == nil && len(r.Notes) > 0 {
-		_, err = fmt.Fprintf(w, "\n%s\n", strings.Join(r.Notes, "\n"))
+	if _, err := fmt.Fprintln(w); err != nil {
+		return err
 	}
+	legend := append([]string{badMinutes, "cost: " + r.unit() + "; percentages compare with the HPA today"}, strings.Split(aboutColumns, "\n")...)
+	return writeParagraphs(w, recommendations, legend, r.Notes, r.details(), said, r.conclusion())
+}
+
+// table returns the table of the first workloads, and a line for each recommendation that it refers to.
+func (r *Report) table() (*cli.Table, []string) {
+	columns := []cli.Column{cli.Left("workload"), cli.Left("HPA")}
+	for _, heading := range []string{"HPA today", "floors only", "as recommended"} {
+		columns = append(columns, cli.Pair(heading, cli.Right("bad min"), cli.Right("cost"))...)
+	}
+	t := cli.NewTable(append(columns, cli.Left("see"))...)
+	var texts []string
+	for i := range r.Workloads[:min(len(r.Workloads), maxRows)] {
+		x := &r.Workloads[i]
+		cells := []string{"-", "-", "-", "-", "-", "-"}
+		if !x.Advice.Skipped {
+			cells = r.cells(&x.Outcomes, false)
+		}
+		marks := ""
+		for _, text := range x.verdicts() {
+			if !slices.Contains(texts, text) {
+				texts = append(texts, text)
+			}
+			marks += fmt.Sprintf("[%d]", 1+slices.Index(texts, text))
+		}
+		settings := strings.Split(breakLines(strings.TrimSuffix(x.of.settings(), " cpu"), settingsWidth), "\n")
+		t.Row(slices.Concat([]string{x.of.label(), settings[0]}, cells, []string{marks})...)
+		for _, line := range settings[1:] {
+			t.Row("", line)
+		}
+	}
+	t.Rule()
+	t.Row(append([]string{"total", ""}, r.cells(&r.Total, false)...)...)
+	t.Fit(width)
+	return t, r.numbered(texts)
+}
+
+// numbered returns a line for each of some recommendations, with the number of workloads that share it.
+func (r *Report) numbered(texts []string) (lines []string) {
+	shared := map[string]int{}
+	for i := range r.Workloads {
+		for _, text := range r.Workloads[i].verdicts() {
+			shared[text]++
+		}
+	}
+	for i, text := range texts {
+		line := fmt.Sprintf("[%d] %s", i+1, text)
+		if n := shared[text]; n > 1 {
+			line += fmt.Sprintf(" (%d workloads)", n)
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// writeParagraphs writes those that have lines, with an empty line between two.
+func writeParagraphs(w io.Writer, paragraphs ...[]string) error {
+	var all []string
+	for _, lines := range paragraphs {
+		text := ""
+		for _, line := range lines {
+			text += wrapped(line, "    ") + "\n"
+		}
+		if text != "" {
+			all = append(all, text)
+		}
+	}
+	_, err := io.WriteString(w, strings.Join(all, "\n"))
 	return err
+}
+
+// wrapped breaks a line that is too long, and indents what follows.
+func wrapped(line, indent string) string {
+	if utf8.RuneCountInString(line) <= width {
+		return line
+	}
+	text := strings.TrimLeft(line, " ")
+	return line[:len(line)-len(text)] + strings.ReplaceAll(breakLines(text, width-len(indent)), "\n", "\n"+indent)
+}
+
+// breakLines is [cli.WrapText], but keeps a number with its percent sign.
+func breakLines(text string, most int) string {
+	const glued = "\u00a0%"
+	return strings.ReplaceAll(cli.WrapText(strings.ReplaceAll(text, " %", glued), most), glued, " %")
 }
 
 // headline says which days the table is about.
@@ -87,17 +155,61 @@ func (r *Report) headline() string {
 		replicas.Count(int32(r.To.Sub(r.From)/day), "day"), replicas.Count(int32(len(r.Workloads)), "workload"), r.From.Format("2 January"), r.lastDay().Format("2 January 2006"), r.Source)
 }
 
-// conclusion compares the totals.
-func (r *Report) conclusion() string {
+// details returns what the recommendations do besides the totals of the conclusion.
+func (r *Report) details() []string {
 	if r.Total.Today.ReplicaHours == 0 {
-		return "No workload could be simulated. The table gives the reasons."
+		return nil
 	}
-	return fmt.Sprintf(`Compared with the HPAs today:
-  If you follow the recommendations: %s.
-%s  With floors and --tuning apply for every workload: %s.
-  With HPAs that are tuned each night, but no floors: %s.
-Pod starts: %d today, and %d if you follow the recommendations.`,
-		r.compared(&r.Total.Recommended), r.bargains(), r.compared(&r.Total.Applied), r.compared(&r.Total.TunedHPA), r.Total.Today.PodStarts, r.Total.Recommended.PodStarts)
+	return append(r.bargains(), fmt.Sprintf("Pod starts: %d today, and %d if you follow the recommendations.", r.Total.Today.PodStarts, r.Total.Recommended.PodStarts))
+}
+
+// conclusion compares the totals, in at most five lines.
+func (r *Report) conclusion() []string {
+	if r.Total.Today.ReplicaHours == 0 {
+		return []string{"No workload could be simulated. The table gives the reasons."}
+	}
+	lines := []string{
+		"Compared with the HPAs today:",
+		"  HPAs tuned each night, no floors: " + r.compared(&r.Total.TunedHPA) + ".",
+		"  Auto and --tuning apply for all: " + r.compared(&r.Total.Applied) + ".",
+		"  If you follow the recommendations: " + r.compared(&r.Total.Recommended) + ".",
+	}
+	if r.Priced {
+		lines = append(lines, r.monthly())
+	}
+	return lines
+}
+
+// monthly says the money that the recommendations save or cost, or is "" without prices.
+func (r *Report) monthly() string {
+	if !r.Priced {
+		return ""
+	}
+	today, then := r.Total.Today.CostPerMonth, r.Total.Recommended.CostPerMonth
+	change := fmt.Sprintf("save %s %s", r.amount(today-then), r.money())
+	if then > today {
+		change = fmt.Sprintf("add %s %s", r.amount(then-today), r.money())
+	}
+	return fmt.Sprintf("The recommendations %s: you pay %s instead of %s.", change, r.amount(then), r.amount(today))
+}
+
+// money is the unit of a cost at the user's prices.
+func (r *Report) money() string { return strings.TrimSpace(r.Currency + " a month") }
+
+// weighted reports whether a total has resized pods, whose hours count by their CPU request.
+func (r *Report) weighted() bool {
+	return r.Total.Recommended.SizedHours != r.Total.Recommended.ReplicaHours
+}
+
+// shortUnit is the unit of a cost, in a word or two.
+func (r *Report) shortUnit() string {
+	switch {
+	case r.Priced:
+		return r.money()
+	case r.weighted():
+		return "replica-hours of today's size"
+	}
+	return "replica-hours"
 }
 
 // compared compares an outcome with that of today, such as "82 % fewer bad minutes, and 3 %
@@ -110,7 +222,7 @@ func (r *Report) compared(o *Outcome) string {
 		bad = "still no bad minutes"
 	case today.BadMinutes == 0:
 		bad = replicas.Count(int32(o.BadMinutes), "bad minute") + " instead of none"
-	case o.BadMinutes != today.BadMinutes && max(o.BadMinutes, today.BadMinutes) < few:
+	case o.BadMinutes != today.BadMinutes && today.BadMinutes < few:
 		bad = fmt.Sprintf("%s instead of %d", replicas.Count(int32(o.BadMinutes), "bad minute"), today.BadMinutes)
 	case o.BadMinutes != today.BadMinutes:
 		bad = moreOrLess(change(float64(o.BadMinutes), float64(today.BadMinutes)), "more bad minutes", "fewer bad minutes")
@@ -119,7 +231,7 @@ func (r *Report) compared(o *Outcome) string {
 	if percent == 0 {
 		return bad + ", and the same cost"
 	}
-	if r.Priced {
+	if r.Priced || o.SizedHours != 0 && o.SizedHours != o.ReplicaHours {
 		return bad + ", and " + moreOrLess(percent, "higher cost", "lower cost")
 	}
 	return bad + ", and " + moreOrLess(percent, "more replica-hours", "fewer replica-hours")
@@ -128,9 +240,9 @@ func (r *Report) compared(o *Outcome) string {
 // unit says what the cost is in.
 func (r *Report) unit() string {
 	if r.Priced {
-		return "what the pods request, at your prices"
+		return "what the pods request, in " + cmp.Or(r.Currency, "the currency of your prices") + " for 30 days"
 	}
-	if r.Total.Recommended.SizedHours != r.Total.Recommended.ReplicaHours {
+	if r.weighted() {
 		return "replica-hours (one pod for one hour), with resized pods weighted by their CPU request"
 	}
 	return "replica-hours (one pod for one hour)"
@@ -154,17 +266,17 @@ func change(v, from float64) float64 {
 	return math.Round(100 * (v/from - 1))
 }
 
-// cost returns money or, without prices, replica-hours.
+// cost returns the money of a month or, without prices, replica-hours.
 func (r *Report) cost(o *Outcome) float64 {
 	if r.Priced {
-		return o.Cost
+		return o.CostPerMonth
 	}
 	return cmp.Or(o.SizedHours, o.ReplicaHours)
 }
 
 // amount formats a cost. A small one in money has cents.
 func (r *Report) amount(cost float64) string {
-	if r.Priced && r.Total.Today.Cost < 1000 {
+	if r.Priced && r.Total.Today.CostPerMonth < 1000 {
 		return fmt.Sprintf("%.2f", cost)
 	}
 	return fmt.Sprintf("%.0f", cost)
@@ -195,7 +307,8 @@ func (r *Report) writeCSV(w io.Writer) error {
 		header = append(header, of+"_bad_minutes", of+"_replica_hours", of+"_cost")
 	}
 	lines := [][]string{append(header, "match_percent", "advice", "capacity_percent", "today_pod_starts", "advised_pod_starts", "size_advice", "size_saved_cores", "size_saved_gib", "size_saved_cost",
-		"recommended_bad_minutes", "recommended_replica_hours", "recommended_cost", "applied_bad_minutes", "applied_replica_hours", "applied_cost")}
+		"recommended_bad_minutes", "recommended_replica_hours", "recommended_cost", "applied_bad_minutes", "applied_replica_hours", "applied_cost",
+		"recommended_sized_hours", "recommended_pod_starts", "today_cost_per_month", "recommended_cost_per_month", "currency")}
 	percent := func(p *int) string {
 		if p == nil {
 			return ""
@@ -234,7 +347,23 @@ func (r *Report) writeCSV(w io.Writer) error {
 		if !x.Advice.Skipped {
 			pods[1], pods[2] = strconv.Itoa(x.Today.PodStarts), strconv.Itoa(x.Advised.PodStarts)
 		}
-		lines = append(lines, slices.Concat(line, []string{percent(x.Match), x.Advice.Text}, pods, figures(&x.Recommended), figures(&x.Applied)))
+		lines = append(lines, slices.Concat(line, []string{percent(x.Match), x.Advice.Text}, pods, figures(&x.Recommended), figures(&x.Applied), r.forwarded(x)))
 	}
 	return out.WriteAll(lines)
+}
+
+// forwarded returns the cells of the CSV with the other figures that the table and the conclusion are made of.
+func (r *Report) forwarded(x *Workload) []string {
+	cells := make([]string, 5)
+	if x.Advice.Skipped {
+		return cells
+	}
+	cells[0] = fmt.Sprintf("%.1f", x.Recommended.SizedHours)
+	cells[1] = strconv.Itoa(x.Recommended.PodStarts)
+	if r.Priced {
+		cells[2] = fmt.Sprintf("%.2f", x.Today.CostPerMonth)
+		cells[3] = fmt.Sprintf("%.2f", x.Recommended.CostPerMonth)
+		cells[4] = r.Currency
+	}
+	return cells
 }

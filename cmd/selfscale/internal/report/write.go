@@ -115,6 +115,12 @@ func (w *Workload) policy() (id schemas.ComponentID, settings schemas.Settings, 
 	if w.Advice.Apply {
 		settings.Tuning = ptr.To(schemas.TuningApply)
 	}
+	if n := w.Advice.OffPeakMinReplicas; n > 0 {
+		settings.OffPeakMinReplicas = &n
+	}
+	if n := w.Advice.MaxTargetPercent; n > 0 {
+		settings.MaxTarget = &n
+	}
 	return id, settings, missing
 }
 

@@ -249,7 +249,7 @@ func requests(t *testing.T) (o cli.ReportOptions) {
 func TestTheTargetOfALoadRisesOnlyWithAStatedCapacity(t *testing.T) {
 	o := requests(t)
 	w := write(t, o, hpaOn(2, perPod("hits", 14)))
-	if w.Advice.LoadTarget != 0 || !regexp.MustCompile(`target 16 would save \d+ % .* --load-per-pod`).MatchString(w.said) {
+	if w.Advice.LoadTarget != 0 || !regexp.MustCompile(`target 16 with floors would save \d+ % .* --load-per-pod`).MatchString(w.said) {
 		t.Errorf("without a capacity: %+v\n%s", w.Advice, w.said)
 	}
 	o.Load.LoadPerPod = ptr.To("30")

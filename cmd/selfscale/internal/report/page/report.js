@@ -11,8 +11,9 @@
   }
 
   const number = v => Math.round(v).toLocaleString('en');
-  const unit = report.priced ? 'cost' : 'replica-hours';
-  const cost = o => (report.priced ? o.cost ?? 0 : o.sizedHours ?? o.replicaHours);
+  const amount = v => (report.priced && cost(report.total.today) < 1000 ? v.toFixed(2) : number(v));
+  const unit = report.unit;
+  const cost = o => (report.priced ? o.costPerMonth ?? 0 : o.sizedHours ?? o.replicaHours);
   const change = (v, from) => (from ? Math.round(100 * (Math.max(v, v > 0 ? from / 100 : 0) / from - 1)) : 0); // not -100 % while something is left
   const signed = p => (p === 0 ? 'same' : `${p > 0 ? '+' : '\u2212'}${Math.abs(p)} %`);
   const colour = p => (p < 0 ? 'good' : p > 0 ? 'bad' : '');
@@ -25,7 +26,7 @@
     return node('div', {}, node('dt', {}, label), node('dd', {},
       node('b', {}, minutes(of.badMinutes)),
       of === today ? '' : node('span', {class: colour(bad)}, signed(bad)), node('br'),
-      `${number(cost(of))} ${unit}`, of === today ? '' : node('span', {class: colour(paid)}, ` (${signed(paid)})`)));
+      `${amount(cost(of))} ${unit}`, of === today ? '' : node('span', {class: colour(paid)}, ` (${signed(paid)})`)));
   }
 
   // few is the number of minutes below which a change in percent says nothing.
@@ -39,7 +40,7 @@
       const o = w[key], bad = change(o.badMinutes, w.today.badMinutes), paid = change(cost(o), cost(w.today));
       return [
         node('td', {'data-label': `${name}: bad minutes`}, number(o.badMinutes), key !== 'today' && bad && w.today.badMinutes >= few ? node('span', {class: colour(bad)}, ` (${signed(bad)})`) : ''),
-        node('td', {'data-label': `${name}: ${unit}`, class: key === 'today' ? undefined : colour(paid)}, key === 'today' ? number(cost(o)) : signed(paid)),
+        node('td', {'data-label': `${name}: ${unit}`, class: key === 'today' ? undefined : colour(paid)}, key === 'today' ? amount(cost(o)) : signed(paid)),
       ];
     });
   }
@@ -114,8 +115,8 @@
     const match = w.match === undefined ? null : node('span', {class: 'muted'}, `the simulated number of pods matches the real one in ${w.match} % of the minutes`);
     return node('section', {class: 'card', id: `w${i}`, tabindex: -1},
       node('header', {}, node('h3', {}, m.label), node('span', {class: 'muted'}, m.settings), node('span', {}, w.advice.text), match),
-      node('p', {class: 'muted'}, `${date(m.start * 1000, {weekday: 'long'})}, the worst six hours: ${minutes(m.badToday)} today, ${number(m.badAdvised)} with floors and nightly tuning.`),
-      node('div', {class: 'charts'}, chart('HPA today', m, m.today), chart('With floors and nightly tuning', m, m.advised, m.floor)));
+      node('p', {class: 'muted'}, `${date(m.start * 1000, {weekday: 'long'})}, the worst six hours: ${minutes(m.badToday)} today, ${number(m.badAdvised)} with ${m.with}.`),
+      node('div', {class: 'charts'}, chart('HPA today', m, m.today), chart(`With ${m.with}`, m, m.advised, m.floor)));
   }
 
   const assumed = [
@@ -123,14 +124,15 @@
     'Floors and nightly tuning come from the week before each day. A recommended change to a manifest comes from the last week, and is simulated on all days.',
     'The load is spread evenly over the Ready pods, pods always fit on a node, and all pods of a workload need the same time to start.',
     'The measured usage stands for the load, although a throttled pod would have used more.',
-    ...(report.priced ? ['The cost is the price of what the pods request. You save money only if nodes are removed as a result.'] : []),
+    ...(report.priced ? ['The cost is the price of what the pods request, for 30 days like these. You save money only if nodes are removed as a result.'] : []),
     ...(report.notes ?? []),
   ];
   document.getElementById('report').replaceChildren(
     node('h1', {}, 'What self-scaling would have saved and cost'),
-    node('p', {class: 'muted'}, `${report.days} ${report.days === 1 ? 'day' : 'days'} of ${report.workloads.length} workloads, ${date(report.from)} to ${date(Date.parse(report.to) - 6e4, {year: 'numeric'})} (UTC), from ${report.source}`),
+    node('p', {class: 'muted'}, `${report.days} ${report.days === 1 ? 'day' : 'days'} of ${report.workloads.length} ${report.workloads.length === 1 ? 'workload' : 'workloads'}, ${date(report.from)} to ${date(Date.parse(report.to) - 6e4, {year: 'numeric'})} (UTC), from ${report.source}`),
     node('p', {}, 'In a bad minute, the load is more than the Ready pods can serve. A replica-hour is one pod for one hour. Percentages compare with the HPA today.'),
     report.total.today.replicaHours === 0 ? node('p', {}, report.conclusion[0]) : node('dl', {class: 'tiles'}, tile('HPA today', report.total.today), tile('If you follow the recommendations', report.total.recommended), tile('HPAs tuned each night, without floors', report.total.tunedHPA)),
+    ...(report.monthly ? [node('p', {class: 'monthly'}, report.monthly)] : []),
     node('h2', {}, 'Workloads'),
     node('p', {class: 'muted'}, '“Floors only” is the same HPA in mode Auto, in which self-scaling raises its minReplicas (the floor) ahead of the load. “As recommended” is the result if you follow the recommendation in that row.'),
     table(),
