@@ -31,7 +31,8 @@ type Cluster interface {
 	// returns what it did.
 	ReconcileFloors(ctx context.Context, now time.Time, keep func(schemas.ComponentID) bool) (Reconciled, error)
 	// SetLiveFloors writes the live floors of the components whose decisions allow them. A component
-	// without an entry has none. It returns the number of autoscalers that it changed, and may leave
+	// without an entry has none. One that reaches the user's minReplicas ends an off-peak minimum, whatever the
+	// decision allows. It returns the number of autoscalers that it changed, and may leave
 	// some for the next call.
 	SetLiveFloors(ctx context.Context, now time.Time, floors map[schemas.ComponentID]schemas.LiveFloor) (int, error)
 }
@@ -67,6 +68,8 @@ type Component struct {
 	Target string
 	// Replicas is the number in the workload's spec.
 	Replicas int32
+	// RollingOut means that its pods are of several revisions.
+	RollingOut bool
 	// Floor is the current floor, if there is one, and Expires is the time at which it ends.
 	Floor   *int32
 	Expires time.Time
@@ -155,7 +158,7 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 				floor = floors.Higher(floor, c.Live.Replicas, decision.MaxReplicas)
 				s.Message = fmt.Sprintf("the real-time floor is %d, because %s; from the forecast: %s", floor, c.Live.Message, s.Message)
 			}
-			if has := c.MinReplicas; c.Mode == schemas.Auto && has != nil && *has != floor && c.Event == "" {
+			if has := c.MinReplicas; c.Mode == schemas.Auto && has != nil && *has != floor && c.Event == "" && !(decision.OffPeak.Lowers(now) && *has < decision.Policy.MinReplicas) {
 				cause := ""
 				if decision.Policy.ScaleUp != nil && *has < floor {
 					cause = ", because its behavior.scaleUp limits how fast a floor may rise"
@@ -165,7 +168,7 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 			}
 			s.Asked = &floor
 		}
-		if decision.Reason.UsesForecast() && decision.Reason != schemas.FloorAnnounced {
+		if decision.Reason.UsesForecast() && decision.Reason != schemas.FloorAnnounced || decision.Reason == schemas.NothingToGain {
 			s.LastForecast = decision.Time
 		}
 	}
@@ -197,5 +200,6 @@ func state(c Component, decision *schemas.Decision, accuracy map[schemas.Resourc
 		s.Asked = c.Floor
 		s.Message = fmt.Sprintf("the autoscaler still has a floor of %d; without it: %s", *c.Floor, s.Message)
 	}
+	s.noteOffPeak(decision, now)
 	return s
 }

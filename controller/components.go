@@ -155,7 +155,7 @@ func floorsEnded(before, after []Component) bool {
 	}
 	for i := range after {
 		old, known := might[after[i].ID]
-		if after[i].Floor != nil && !after[i].mayHold() && (old || !known) {
+		if (after[i].Floor != nil || after[i].lowered()) && !after[i].mayHold() && (old || !known) {
 			return true
 		}
 	}

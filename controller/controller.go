@@ -142,8 +142,9 @@ type Controller struct {
 	decided    map[schemas.ComponentID]*schemas.Decision // the same: the decisions that its last turn knew
 	firstLook  time.Time                                 // the same: when it first found the components
 	balanced   time.Time
-	// followers belong to the task live.
+	// followers and doubts belong to the task live.
 	followers map[schemas.ComponentID]*follower
+	doubts    map[schemas.ComponentID]doubt
 	plateaus  atomic.Pointer[map[schemas.ComponentID]*plateau] // from its last turn
 
 	mu    sync.Mutex

@@ -71,7 +71,9 @@ func (c *Controller) live(ctx context.Context, now time.Time) error {
 	c.mu.Lock()
 	c.shadows = shadows
 	c.mu.Unlock()
+	following := len(floors) - blind
+	c.restoreMinimums(ctx, floors, f.decisions, recent, now)
 	written, err := c.config.Cluster.SetLiveFloors(ctx, now, floors)
-	c.metrics.followed(len(floors)-blind, blind, written)
+	c.metrics.followed(following, blind, written)
 	return err
 }

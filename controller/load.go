@@ -20,11 +20,26 @@ type Loads interface {
 	RecentLoads(ctx context.Context, queries map[schemas.ComponentID]string, at time.Time) map[schemas.ComponentID][]float64
 }
 
-// followed returns the source of the readings that the live floors of decisions follow.
-func (c *Controller) followed(ctx context.Context, decisions map[schemas.ComponentID]*schemas.Decision, now time.Time) func(*schemas.Decision) ([]float64, time.Time) {
+// readingsOf is [Usage.Recent] for the load of a decision.
+type readingsOf func(*schemas.Decision) ([]float64, time.Time)
+
+// metricOf returns the name of the load that the controller follows for a decision, which is empty for the CPU
+// usage. It reports false if it follows none.
+func metricOf(d *schemas.Decision, now time.Time) (string, bool) {
+	switch {
+	case d.Live != nil:
+		return d.Live.Metric, true
+	case d.OffPeak.Lowers(now):
+		return d.OffPeak.Metric, true
+	}
+	return "", false
+}
+
+// followed returns the source of the readings that the live floors and the off-peak minimums of decisions follow.
+func (c *Controller) followed(ctx context.Context, decisions map[schemas.ComponentID]*schemas.Decision, now time.Time) readingsOf {
 	queries := map[schemas.ComponentID]string{}
 	for id, d := range decisions {
-		if c.config.Loads != nil && d.Live != nil && d.Policy.Load != "" && now.Before(d.Expires) {
+		if _, follows := metricOf(d, now); c.config.Loads != nil && follows && d.Policy.Load != "" && now.Before(d.Expires) {
 			queries[id] = d.Policy.Load
 		}
 	}
@@ -37,11 +52,12 @@ func (c *Controller) followed(ctx context.Context, decisions map[schemas.Compone
 			return answers[d.Component], now.Truncate(time.Minute)
 		}
 		cpu, at := c.config.Usage.Recent(d.Component)
+		metric, _ := metricOf(d, now)
 		switch metrics, ok := c.config.Usage.(MetricUsage); {
-		case d.Live.Metric == "":
+		case metric == "":
 			return cpu, at
 		case ok:
-			return metrics.RecentMetric(d.Component, d.Live.Metric), at
+			return metrics.RecentMetric(d.Component, metric), at
 		}
 		return nil, at
 	}

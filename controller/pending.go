@@ -79,6 +79,7 @@ func (c *Controller) settle(head uint64, written *Written) {
 		if d.Applied {
 			d.Message, _, _ = strings.Cut(d.Message, schemas.NotApplied)
 			d.Policy.TunedTarget, d.Policy.TunedWindow = 0, 0
+			d.OffPeak = nil
 		}
 		decisions[id] = &d
 	}

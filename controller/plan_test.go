@@ -201,7 +201,7 @@ func TestTheStateOfAComponent(t *testing.T) {
 			State{Asked: &other, Reason: schemas.CoolingDown, Message: "self-scaling has computed a floor of 5, but the autoscaler has a minReplicas of 2, because its behavior.scaleUp limits how fast a floor may rise: because"}},
 		{"an earlier floor stays for now", auto, decided(schemas.CoolingDown), noon, State{Asked: &floor, Reason: schemas.CoolingDown, Message: "because"}},
 		{"there is no forecast", auto, decided(schemas.StaleSamples), noon, State{Reason: schemas.StaleSamples, Message: "because"}},
-		{"it needs no floor", auto, decided(schemas.NothingToGain), noon, State{Reason: schemas.NothingToGain, Message: "because"}},
+		{"it needs no floor", auto, decided(schemas.NothingToGain), noon, State{Reason: schemas.NothingToGain, Message: "because", LastForecast: at(-10)}},
 		{"another target would be better", auto, advised, noon, State{Asked: &floor, Reason: schemas.FloorKept, Message: "because", LastForecast: at(-10),
 			Advice: `Recommendation: a target of 80 %. To apply it, set "tuning: apply" in the ScalingPolicy, or run kubectl patch`}},
 		{"nothing was decided yet", auto, nil, noon, State{Reason: schemas.InsufficientData, Message: "no run has computed a floor for it yet"}},

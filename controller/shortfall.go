@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -19,7 +20,7 @@ func (s *State) noteShortfall(d *schemas.Decision, before, now time.Time) (since
 	if !s.scaled() || d == nil || !d.Reason.HasFloor() || !now.Before(d.Expires) {
 		return since
 	}
-	desired, has := d.FloorAt(now), s.Least
+	desired, has := floor.Planned(d, now), s.Least
 	if s.Most > 0 {
 		desired = min(desired, s.Most)
 	}

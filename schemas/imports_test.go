@@ -64,7 +64,8 @@ var ours = map[string][]string{
 
 	"autoscaler":                   {"schemas", "autoscaler/...", "forecast/pretrained", "store/models"},
 	"autoscaler/framework":         {"schemas"},
-	"autoscaler/framework/runtime": {"schemas", "internal/sizing", "autoscaler/framework", "autoscaler/internal/incident", "autoscaler/replicas"},
+	"autoscaler/framework/runtime": {"schemas", "internal/sizing", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/replicas"},
+	"autoscaler/internal/offpeak":  {"schemas", "autoscaler/internal/collapse", "autoscaler/replicas"},
 	"autoscaler/plugins":           {"schemas", "autoscaler/framework/...", "autoscaler/replicas", "autoscaler/plugins/...", "forecast/..."},
 	"autoscaler/replicas":          {"schemas", "internal/sizing"}, // arithmetic only
 	"autoscaler/sim":               {"schemas", "internal/startup", "autoscaler/framework", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa"},
@@ -74,7 +75,7 @@ var ours = map[string][]string{
 	"autoscaler/balance":           {"schemas", "internal/slo", "internal/startup", "internal/learned", "internal/floor", "schemas/columnar", "autoscaler/framework", "autoscaler/internal/budget", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "store/..."},
 	"autoscaler/internal":          {"schemas"},
 	"autoscaler/live":              {"schemas", "autoscaler/internal/flatness", "autoscaler/internal/incident", "internal/minute", "autoscaler/replicas", "forecast/nowcast"},
-	"autoscaler/tuning":            {"schemas", "internal/slo", "internal/startup", "internal/learned", "internal/minute", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
+	"autoscaler/tuning":            {"schemas", "internal/slo", "internal/startup", "internal/learned", "internal/minute", "internal/floor", "autoscaler/framework", "autoscaler/internal/...", "autoscaler/live", "autoscaler/replicas", "autoscaler/replay", "autoscaler/hpa", "forecast/...", "store/..."},
 
 	"internal/sizing":     {"schemas"},                    // arithmetic only
 	"internal/slo":        {"schemas", "internal/sizing"}, // arithmetic only

@@ -38,6 +38,10 @@ func (n *Newest) Why(c *wire.Component, d *wire.Decision, now time.Time) string 
 	switch {
 	case c.ScalingEvent != "" && c.Policy.Mode == schemas.Auto:
 		return "The ScalingEvent " + c.ScalingEvent + " has set this floor."
+	case n.OffPeak.Lowers(now) && floor == n.OffPeak.MinReplicas:
+		return "This is a quiet hour: " + n.OffPeak.Message + "."
+	case n.OffPeak.Lowers(now) && floor == n.Own && asked < n.Own:
+		return "The newest decision has lowered minReplicas, but a doubt has restored yours since: a deployment, an event, a missed objective, or usage that is missing or higher than usual."
 	case !now.Before(n.Expires):
 		return "The last floor expired at " + clockOf(n.Expires) + ", because no run renewed it."
 	case !n.Reason.HasFloor():

@@ -17,8 +17,10 @@ type Newest struct {
 	// follow each other, see [schemas.Decision].
 	Floor, Own int32
 	Moves      schemas.Moves
-	Applied    bool
-	pending    bool
+	// OffPeak is that of the decision. It may be nil.
+	OffPeak *schemas.OffPeak
+	Applied bool
+	pending bool
 	// Short says that the forecast of the next day needs more than maxReplicas.
 	Short bool
 	// BudgetLimited says that the budget limits the floors.
@@ -46,7 +48,11 @@ func (n *Newest) FloorAt(at time.Time) int32 {
 	if !at.Before(n.Expires) {
 		return n.Own
 	}
-	return n.Moves.At(at, n.Floor)
+	planned := n.Moves.At(at, n.Floor)
+	if n.OffPeak.Lowers(at) && planned <= n.Own {
+		return n.OffPeak.MinReplicas
+	}
+	return planned
 }
 
 // Newest returns the newest decisions, in the order of the components. The number changes

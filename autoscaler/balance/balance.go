@@ -83,6 +83,7 @@ func (p *Past) Balance(first int) (*daily.Balance, error) {
 			b.SLOMissed += count(p.Missed[i] > 0)
 		}
 		b.Tuned = b.Tuned || inForce(p.Setups[i]) != tuned{} || p.otherWay(p.Setups[i]) != tuned{}
+		b.Tuned = b.Tuned || !b.Shadow && p.lowered(p.Floor[i], p.Setups[i].MinReplicas)
 		b.Requests = p.Setups[i].Requests
 		if i > 0 && !math.IsNaN(need[i-1]) {
 			*realStarts += started(p.Pods, i)

@@ -59,8 +59,12 @@ func (p *Past) asItWas(stretches []stretch, need []float64, first int) (best *co
 	return best, nil
 }
 
-// replay runs the component through its usage with the given floors. A floor below the
-// user's own minReplicas has no effect.
+// lowered reports whether a floor is an off-peak minimum. Any other one below the user's own minReplicas has no effect.
+func (p *Past) lowered(floor, own int32) bool {
+	return p.Policy != nil && p.Policy.OffPeakMinReplicas > 0 && 0 < floor && floor < own
+}
+
+// replay runs the component through its usage with the given floors.
 func (p *Past) replay(stretches []stretch, v view, floors []int32, tune func(*schemas.Setup) tuned) (*course, error) {
 	n := len(p.Pods)
 	c := &course{view: v, pods: make([]float64, n), begins: make([]int32, n), ready: make([]int32, n)}
@@ -81,7 +85,10 @@ func (p *Past) replay(stretches []stretch, v view, floors []int32, tune func(*sc
 		for ; from < to; from++ {
 			floor := w.MinReplicas
 			if floors != nil {
-				floor = min(max(floor, floors[min(from+v.early, to-1)]), w.MaxReplicas)
+				floor = min(floors[min(from+v.early, to-1)], w.MaxReplicas)
+			}
+			if !p.lowered(floor, w.MinReplicas) {
+				floor = max(floor, w.MinReplicas)
 			}
 			if err := m.SetBounds(floor, w.MaxReplicas); err != nil {
 				return nil, err

@@ -33,6 +33,13 @@ type decided struct {
 	at, until time.Time
 	floor     int32
 	live      *terms // nil without live floors
+	quiet     *quiet // nil without an off-peak minimum
+}
+
+// quiet is the off-peak minimum of a decision, which takes the place of the floors up to the user's own.
+type quiet struct {
+	schemas.OffPeak
+	own int32
 }
 
 type terms struct {
@@ -46,6 +53,10 @@ func (s *shadow) add(d *schemas.Decision) {
 		s.decided = s.decided[:n-1]
 	}
 	next := decided{at: d.Time, until: d.Time.Add(valid)}
+	if d.OffPeak.Lowers(d.Time) {
+		next.quiet = &quiet{*d.OffPeak, d.Policy.MinReplicas}
+		next.quiet.Message = "" // a day has a hundred decisions
+	}
 	if !d.Reason.HasFloor() {
 		s.decided = append(s.decided, next)
 		return
@@ -71,13 +82,20 @@ func (s *shadow) floors(p *Past) []int32 {
 	out := make([]int32, len(p.Pods))
 	at := func(minute int) time.Time { return p.Start.Add(time.Duration(minute) * time.Minute) }
 	var follower live.Follower
+	var ended *quiet
 	for i, d := range s.decided {
 		if i+1 < len(s.decided) && s.decided[i+1].at.Before(d.until) {
 			d.until = s.decided[i+1].at
 		}
 		for m := int(max(0, d.at.Sub(p.Start)+time.Minute-1) / time.Minute); m < len(out) && at(m).Before(d.until); m++ {
-			if out[m] = d.floor; d.live != nil { // the controller knows the usage of the minute before
-				out[m] = floor.Higher(d.floor, follower.Follow(d.live.Live, d.live.leadTime, p.followed(d.live.Live, m), at(m-1)).Replicas, d.live.MaxReplicas)
+			out[m] = d.floor
+			if q := d.quiet; q != nil && q != ended && p.doubts(q, m) {
+				ended = q
+			} else if q != nil && q != ended && d.floor <= q.own {
+				out[m] = q.MinReplicas
+			}
+			if d.live != nil { // the controller knows the usage of the minute before
+				out[m] = floor.Higher(out[m], follower.Follow(d.live.Live, d.live.leadTime, p.followed(d.live.Metric, m), at(m-1)).Replicas, d.live.MaxReplicas)
 			}
 		}
 		if d.until.Before(at(len(out) - 2*again)) {
@@ -91,9 +109,14 @@ func (s *shadow) floors(p *Past) []int32 {
 	return out
 }
 
-// followed returns the readings before a minute that live floors follow.
-func (p *Past) followed(l *schemas.Live, minute int) []float64 {
-	if l.Metric != "" {
+// doubts reports whether the controller would end an off-peak minimum in a minute.
+func (p *Past) doubts(q *quiet, minute int) bool {
+	return !q.Lowers(p.at(minute)) || floor.Doubt(q.MinReplicas, q.PerPod, p.followed(q.Metric, minute)) != ""
+}
+
+// followed returns the readings of a metric before a minute or, without its name, those of the CPU usage.
+func (p *Past) followed(metric string, minute int) []float64 {
+	if metric != "" {
 		return p.Load[:min(minute, len(p.Load))]
 	}
 	return p.CPU[:minute]

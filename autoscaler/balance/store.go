@@ -172,11 +172,12 @@ type patterns = map[schemas.ComponentID]*schemas.Pattern
 // add adds the floors of a decision, which is newer than those before. Only mode Shadow needs the patterns of its run.
 func (l *Ledger) add(ctx context.Context, store *artifact.Store, r *columnar.DecisionRow, readPatterns func() (patterns, error)) error {
 	var d struct {
-		Moves  schemas.Moves
-		Live   *schemas.Live
-		Policy schemas.Policy
+		Moves   schemas.Moves
+		Live    *schemas.Live
+		OffPeak *schemas.OffPeak
+		Policy  schemas.Policy
 	}
-	if strings.Contains(r.Record, `"moves":`) || strings.Contains(r.Record, `"live":`) {
+	if strings.Contains(r.Record, `"moves":`) || strings.Contains(r.Record, `"live":`) || strings.Contains(r.Record, `"offPeak":`) {
 		if err := json.Unmarshal([]byte(r.Record), &d); err != nil {
 			return schemas.Errorf(schemas.CodeInvalidData, "decision of %s: %w", r.Component, err)
 		}
@@ -191,6 +192,6 @@ func (l *Ledger) add(ctx context.Context, store *artifact.Store, r *columnar.Dec
 			return err
 		}
 	}
-	l.of(r.Component).add(&schemas.Decision{Time: r.Time, Reason: r.Reason, MinReplicas: r.MinReplicas, Moves: d.Moves, Live: d.Live, Policy: d.Policy})
+	l.of(r.Component).add(&schemas.Decision{Time: r.Time, Reason: r.Reason, MinReplicas: r.MinReplicas, Moves: d.Moves, Live: d.Live, OffPeak: d.OffPeak, Policy: d.Policy})
 	return nil
 }

@@ -160,6 +160,8 @@ type Candidate struct {
 	NotReplayed string
 	// LoadProblem says why the query of the policy has given no usable value in the newest bucket.
 	LoadProblem string
+	// Doubt says what has happened in the last hour that rules out an off-peak minimum, as a clause. It may be empty.
+	Doubt string
 	// Plateau is that of the decision: see [schemas.Decision].
 	Plateau *schemas.Level
 	// SLO and Watch are those of the decision: see [schemas.Decision].
@@ -225,6 +227,11 @@ type Target struct {
 	CurrentReplicas int32
 	// MaxReplicas is that of the autoscaler, 0 if it is that of the policy.
 	MaxReplicas int32
+	// RollingOut means that its pods are of several revisions.
+	RollingOut bool
+	// Drainable is that of [schemas.Decision]. DrainableUnknown says why it is not known, and is otherwise empty.
+	Drainable        int32
+	DrainableUnknown string
 	// CapacityLeft is the number of further pods of this size that the cluster has
 	// room for. It is nil if that is unknown. CapacityReason explains it.
 	CapacityLeft   *int32

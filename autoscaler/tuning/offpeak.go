@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/internal/offpeak"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/store/samples"
 )
 
 // offPeakMargins are the multiples of the highest load that an off-peak minimum may have to serve, the cheapest first.
@@ -62,11 +64,11 @@ func (s *search) lower(c *schemas.Choice) error {
 		return s.suggest(c, p.suggestsFor)
 	}
 	c.OffPeakMin = p.OffPeakMin
-	floor, err := s.lowered(c.Floor)
+	var err error
+	c.Floor, err = s.lowered(c.Floor)
 	if err != nil {
 		return err
 	}
-	c.Floor = floor
 	c.Best, err = s.lowered(c.Best)
 	return err
 }
@@ -100,6 +102,22 @@ func (s *search) lowered(kept schemas.Outcome) (schemas.Outcome, error) {
 		}
 	}
 	return kept, nil
+}
+
+// OffPeakDoubt returns [framework.Candidate.Doubt] from how a component was scaled in the hour before an end.
+func OffPeakDoubt(hour *samples.Scaled, p *schemas.Policy, end time.Time) string {
+	rolledOut := func(s *schemas.Setup) bool {
+		return s != nil && slices.ContainsFunc(s.Rollouts, end.Add(-offpeak.Recent).Before)
+	}
+	switch missed := hour.MissedOf(p); {
+	case slices.ContainsFunc(hour.Setups, rolledOut):
+		return "a rollout has replaced its pods in the last hour"
+	case slices.ContainsFunc(missed, func(v float64) bool { return v > 0 }):
+		return "it has missed its objective in the last hour"
+	case p.SLO != "" && !slices.Contains(missed, 0):
+		return "the query of slo has had no answer in the last hour"
+	}
+	return ""
 }
 
 // quietLoads returns the load that an off-peak minimum must serve after each decision. It is NaN where there is a doubt.
@@ -139,7 +157,7 @@ func (r *Review) minimums(s setting, scheduled []int32) func(minute int) int32 {
 				lowered = offpeak.Replicas(load, s.offPeak, perPod, p.OffPeakMin)
 			}
 		}
-		if reading := readings.At(r.seen(minute)); math.IsNaN(reading) || offpeak.Outgrown(reading, lowered, perPod) {
+		if lowered > 0 && floor.Doubt(lowered, perPod, []float64{readings.At(r.seen(minute - 1)), readings.At(r.seen(minute))}) != "" {
 			lowered = 0
 		}
 		return lowered

@@ -38,7 +38,9 @@ const (
 	AnnotationFloor = "self-scaling.github.io/floor"
 	// AnnotationDecided has the floors that were decided, such as
 	// "none, 9 from 2026-03-09T08:05:00Z, 4 from 2026-03-09T08:20:00Z". The controller writes each one
-	// when its time has come. The annotation is absent if there is only one, and it is in the field.
+	// when its time has come. The annotation is absent if there is only one, and it is in the field. The last
+	// entry may be an off-peak minimum, such as "off-peak 3 instead of 10 until 2026-03-09T02:25:00Z". Release 0.3.0
+	// stops reading there, and so restores the user's value.
 	AnnotationDecided = "self-scaling.github.io/decided"
 	// AnnotationLiveFloor has the floor that the usage of the last minutes asks for, or "none", and
 	// after a colon the reason. The field has the higher one of this and the decided floor. A run adds

@@ -76,8 +76,9 @@ type Component struct {
 	// error. Only a wait far beyond LeadTime shows that one is stuck.
 	Starting WaitingPods
 
-	footprint    *footprint // of the pod or template that Requests are from
-	keptClaims   []claim    // of a StatefulSet, whose pods are numbered from firstOrdinal
+	podLabels    []map[string]string // of its template and of one pod, as far as they are known
+	footprint    *footprint          // of the pod or template that Requests are from
+	keptClaims   []claim             // of a StatefulSet, whose pods are numbered from firstOrdinal
 	firstOrdinal int32
 }
 
@@ -179,6 +180,10 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 		}
 		out.countWait(p.wait)
 	}
+	out.Target.RollingOut = rollingOut(f.pods)
+	if len(f.pods) > 0 {
+		out.podLabels = append(out.podLabels, f.pods[0].Labels)
+	}
 	sizing, leads := w.sizing(f), f.leads()
 	out.LeadTime, out.Starts = LeadTime(leads), len(leads)
 	if sizing != nil {
@@ -203,6 +208,9 @@ func (w *workloads) component(ctx context.Context, f *found) *Component {
 	out.WorkloadLabels, out.LabelsUnknown = l.labels, l.labelsUnknown
 	if sizing == nil && l.requests != nil {
 		out.setSize(l.requests, l.limits, l.footprint)
+	}
+	if l.template != nil {
+		out.podLabels = append(out.podLabels, l.template)
 	}
 	out.OneByOne = l.oneByOne
 	out.keptClaims = l.keptClaims

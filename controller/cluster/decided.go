@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/self-scaling/self-scaling/controller/cluster/internal/loan"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -54,6 +55,9 @@ func (a *Autoscaler) Decided() schemas.Moves {
 	}
 	return out
 }
+
+// HasOffPeak reports whether the record of the autoscaler lowers the user's minimum.
+func (a *Autoscaler) HasOffPeak() bool { return loan.OffPeak(a.Object).Lowers() }
 
 // NextMove returns the time of the next floor, or zero.
 func (a *Autoscaler) NextMove() time.Time {

@@ -135,6 +135,9 @@ func measure(e *schemas.ScalingEvent, w *Workload, begun schemas.EventWorkload, 
 	if e.Spec.TimesCurrent > 0 && w.Base < w.Replicas {
 		x.Base = w.Base
 	}
+	if p := &w.Policy; p.OffPeakMinReplicas > 0 && p.Mode == schemas.Auto && !w.Fixed && w.Replicas > 0 {
+		x.Before = max(x.Before, p.MinReplicas) // an event gets no fewer pods because it begins in a quiet hour
+	}
 	return x
 }
 

@@ -8,6 +8,7 @@
 //   - Which floor does a decision plan? [PlanOf], from the moves of package replicas.
 //   - Does the planned or the live floor count? [Higher].
 //   - What does a ScalingEvent add? An [Event], which counts if it is higher still.
+//   - May the minimum be below the user's? Only by an [OffPeak], and not after a doubt.
 //   - When does a floor move or expire? [Next].
 //   - How fast may it rise? [Pace.Step].
 //   - May a workload keep its floor? [Facts.Reason].
@@ -43,12 +44,13 @@ type Plan struct {
 	// Target is the target CPU utilization in percent, and Window the scale-down stabilization window in
 	// seconds. With 0, the user's value stays.
 	Target, Window int32
+	OffPeak        OffPeak
 	Expires        time.Time
 }
 
 // PlanOf returns the plan of a decision at an instant. Live is the present live floor, or nil.
 func PlanOf(d *schemas.Decision, live *schemas.LiveFloor, now time.Time) Plan {
-	p := Plan{Floors: append(schemas.Moves{{MinReplicas: d.MinReplicas}}, d.Moves...), Live: d.Live.Keep(live), Expires: d.Expires}
+	p := Plan{Floors: append(schemas.Moves{{MinReplicas: d.MinReplicas}}, d.Moves...), Live: d.Live.Keep(live), OffPeak: offPeakOf(d, now), Expires: d.Expires}
 	if sizing.UnsafeTuning(d) == "" {
 		p.Target, p.Window = percent(d.Policy.TunedTarget), d.Policy.TunedWindow
 	}
@@ -63,11 +65,11 @@ func (p *Plan) Replicas(maxReplicas int32) int32 {
 	if p.Live != nil {
 		live = p.Live.Replicas
 	}
-	return Higher(min(p.Floors[0].MinReplicas, maxReplicas), live, maxReplicas)
+	return Higher(min(p.OffPeak.replace(p.Floors[0].MinReplicas), maxReplicas), live, maxReplicas)
 }
 
 // Moves reports whether the floor may change before the next decision.
-func (p *Plan) Moves() bool { return len(p.Floors) > 1 || p.Live != nil }
+func (p *Plan) Moves() bool { return len(p.Floors) > 1 || p.Live != nil || p.OffPeak != OffPeak{} }
 
 // at returns the plan without the floors that have passed.
 func (p Plan) at(now time.Time) Plan {

@@ -18,7 +18,7 @@ const (
 	Follow                 // change the live floor
 	Tick                   // do what is due: expire, move, write again after a reset
 	Expire                 // only expire
-	Untune                 // restore the target and the window, and otherwise tick
+	Untune                 // restore the target, the window and a lowered minimum, and otherwise tick
 	Withdraw               // restore everything, but keep a backoff
 	Release                // restore everything
 	Remove                 // the same, and delete an autoscaler that self-scaling has created
@@ -134,6 +134,8 @@ func (r Record) act(in Intent, now time.Time) (Record, Outcome) {
 	}
 	unplanned := r.Unplanned()
 	r, rescheduled := r.scheduled(&in, now)
+	r, doubted := r.doubted(&in, now)
+	rescheduled = rescheduled || doubted
 	switch in.Action {
 	case Decide:
 		return r.decide(in, now)
@@ -214,7 +216,7 @@ func (r *Record) desired() (values [fieldCount]Value) {
 	for i, f := range r.Fields {
 		values[i] = f.Own
 	}
-	if n := r.Replicas(r.MaxReplicas); n > r.ownMinimum() {
+	if n := r.Replicas(r.MaxReplicas); n > r.ownMinimum() || r.OffPeak.Lowers() {
 		values[MinReplicas] = Value(n)
 	}
 	if own := values[Target]; own > 0 && Value(r.Target) > own {
@@ -229,7 +231,12 @@ func (r *Record) desired() (values [fieldCount]Value) {
 func (r Record) decide(in Intent, now time.Time) (Record, Outcome) {
 	d := in.Decision
 	r.Component, r.Workload, r.Installation = d.Component.String(), in.Workload, cmp.Or(in.Installation, r.Installation)
+	before := r.OffPeak
 	r.Plan = PlanOf(d, r.Live, now)
+	if before.backsOff() && d.OffPeak != nil {
+		r.OffPeak = before
+	}
+	r, _ = r.doubted(&in, now)
 	if in.OwnedTarget != nil {
 		r = r.own(d, *in.OwnedTarget)
 		r.pace(&in, now)
@@ -255,19 +262,27 @@ func (r Record) own(d *schemas.Decision, target Value) Record {
 	return r
 }
 
-// follow sets the live floor, where a decision allows one. It leaves expiry and resets to a tick.
+// follow sets the live floor, where a decision allows one. One that reaches the user's minReplicas ends an off-peak
+// minimum in any case. It leaves expiry and resets to a tick.
 func (r Record) follow(in Intent, now time.Time) (Record, Outcome) {
 	live := in.Live
 	reset := !r.Owned && slices.ContainsFunc(r.Fields[:], func(f Field) bool { return f.Reset })
-	if r.Live == nil || !now.Before(r.Expires) || reset {
+	ends := r.OffPeak.Lowers() && live.Replicas >= r.OffPeak.Instead
+	if r.Live == nil && !ends || !now.Before(r.Expires) || reset {
 		return r, Outcome{Untouched: true}
 	}
-	if live.Replicas > 0 && min(live.Replicas, r.MaxReplicas) <= r.ownMinimum() {
+	if ends {
+		r.OffPeak = OffPeak{}
+	}
+	if r.Live == nil {
+		return r.apply(&in, now)
+	}
+	if live.Replicas > 0 && min(live.Replicas, r.MaxReplicas) <= r.lowestMinimum() {
 		live = schemas.LiveFloor{}
 	}
 	// A floor keeps the explanation with which it began.
 	same := live == *r.Live || live.Replicas > 0 && live.Replicas == r.Live.Replicas
-	if same && !r.Rising() {
+	if same && !ends && !r.Rising() {
 		return r, Outcome{}
 	}
 	if !same {

@@ -89,6 +89,9 @@ func (r *Record) NextChange(now time.Time) time.Time {
 	if until := r.Pace.Until; r.Rising() && until.After(now) && (next.IsZero() || until.Before(next)) {
 		next = until
 	}
+	if until := r.OffPeak.Until; until.After(now) && (next.IsZero() || until.Before(next)) {
+		next = until
+	}
 	if r.Event.Replicas > 0 { // admission keeps the floor only until the plan expires
 		for _, end := range []time.Time{r.Event.Until, r.Expires} {
 			if end.After(now) && (next.IsZero() || end.Before(next)) {

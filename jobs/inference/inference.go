@@ -259,6 +259,10 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 		if err != nil {
 			return nil, fmt.Errorf("read the state of the loads: %w", err)
 		}
+		doubted, err := doubts(ctx, snapshot, part, catalog, set.DataUntil)
+		if err != nil {
+			return nil, fmt.Errorf("read the last hour of workloads with an off-peak minimum: %w", err)
+		}
 		minutes, err := readMinutes(ctx, snapshot, histories, choices, from, set.DataUntil)
 		if err != nil {
 			return nil, fmt.Errorf("read the usage by the minute: %w", err)
@@ -269,6 +273,7 @@ func (c *Config) plan(ctx context.Context, env jobs.Env, snapshot *samples.Snaps
 				candidates[i] = NewCandidate(&few[i], env.Now, catalog, before[few[i].Component])
 				candidates[i].Plateau, candidates[i].NotReplayed = plateaus[few[i].Component], refused[few[i].Component]
 				candidates[i].LoadProblem = problems[few[i].Component]
+				candidates[i].Doubt = doubted[few[i].Component]
 				if err := p.ignore(candidates[i]); err != nil {
 					return nil, err
 				}
@@ -313,6 +318,7 @@ func noteLateWrites(catalog Catalog, decisions []schemas.Decision) {
 		}
 		if d.Pending { // a late write sets only the floor
 			d.Policy.TunedTarget, d.Policy.TunedWindow = 0, 0
+			d.OffPeak = nil
 		}
 		d.Applied = true
 		d.Pending = false

@@ -78,7 +78,7 @@ type Balance struct {
 	Shadow bool    `json:"shadow,omitempty"`
 	With   Scaling `json:"with"`
 	Alone  Scaling `json:"alone"`
-	// Tuned means that the autoscaler had a target or a window of self-scaling for a part of the day.
+	// Tuned means that the autoscaler had a target, a window or a lowered minimum of self-scaling for a part of the day.
 	Tuned bool `json:"tuned,omitempty"`
 	// Spent adds up the hours of the pods that the component has more with self-scaling, minute by
 	// minute, and Saved of those that it has less. Their difference is that of the hours of With and

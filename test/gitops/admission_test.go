@@ -16,6 +16,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/bind"
+	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/test/internal/orders"
 )
 
@@ -99,6 +100,41 @@ func TestPolicyAndWebhookAgree(t *testing.T) {
 					check(t, is(values(m), of(tt.held)))
 					check(t, bind.Release(t.Context(), client, live(m)))
 					check(t, is(values(m), of(tt.back)))
+				})
+			}
+		}
+	}
+}
+
+// The manifest has 10 to 40 replicas, and self-scaling has lowered the minimum to 3. No controller runs.
+func TestAdmissionNeverKeepsAnOffPeakMinimum(t *testing.T) {
+	for _, tt := range []struct {
+		name       string
+		step       step
+		held, back int32 // the minimum afterwards, and after a release
+	}{
+		{"the same manifest", applied("tool", 10, 40, 60, 300), 10, 10},
+		{"by another tool", applied("other", 10, 40, 60, 300), 10, 10},
+		{"a higher minimum", applied("tool", 12, 40, 60, 300), 12, 12},
+		{"a lower minimum", applied("tool", 2, 40, 60, 300), 2, 2},
+		{"a replacement", replaced, 10, 10},
+		{"an echo", applied("tool", 3, 40, 60, 300), 3, 10},
+		{"a lower maximum alone", patched(`{"spec":{"maxReplicas":5}}`), 3, 5},
+	} {
+		for _, way := range ways {
+			for _, keda := range []bool{false, true} {
+				m := orders.Manifest{Namespace: way, Name: "night", KEDA: keda, Min: 10, Max: 40, Target: 60, Window: 300}
+				t.Run(tt.name+"/"+way+"/"+m.Resource().Resource, func(t *testing.T) {
+					defer remove(m)
+					minimum := func() string { return strings.Fields(values(m))[0] }
+					d := m.Decision(10, time.Now())
+					d.Policy.MinReplicas, d.Policy.OffPeakMinReplicas = 10, 3
+					d.OffPeak = &schemas.OffPeak{MinReplicas: 3, Until: d.Expires}
+					check(t, apply(m, "tool"))
+					check(t, errors.Join(orders.Decide(t.Context(), client, live(m), d), is(minimum(), "3")))
+					check(t, errors.Join(tt.step(m), is(minimum(), fmt.Sprint(tt.held))))
+					check(t, errors.Join(reconcile(way), is(minimum(), fmt.Sprint(tt.held))))
+					check(t, errors.Join(bind.Release(t.Context(), client, live(m)), is(minimum(), fmt.Sprint(tt.back))))
 				})
 			}
 		}

@@ -125,6 +125,7 @@ func (s *Session) Permit(ctx context.Context, results []Result) {
 			r.book(replicas.Top(r.Decision))
 			replicas.FitMoves(r.Decision)
 			replicas.DropUnsafeTuning(r.Decision)
+			confirmOffPeak(r.Decision)
 			remark(r.Candidate, r.Decision)
 		}
 	}
@@ -228,6 +229,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 	replicas.Announce(&d)
 	r.Decision = &d
 	r.holdRoom()
+	planOffPeak(&r, time.Duration(f.profile.Interval))
 	return r
 }
 

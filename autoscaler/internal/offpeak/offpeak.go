@@ -86,9 +86,3 @@ func highest(s *schemas.Series, from, to int) (load float64, whole bool) {
 func Replicas(load, margin, perPod float64, lowest int32) int32 {
 	return max(lowest, replicas.Ceil(margin*load, perPod))
 }
-
-// Outgrown reports whether a reading of the load nearly fills the pods of a minimum. The user's value then returns at
-// once, because the autoscaler needs several steps to get there from a few pods.
-func Outgrown(reading float64, minimum int32, perPod float64) bool {
-	return reading > .9*float64(minimum)*perPod
-}

@@ -103,6 +103,10 @@
 - apiGroups: [""]
   resources: [resourcequotas, persistentvolumeclaims]
   verbs: [list]
+# How far an off-peak minimum may go without blocking a node drain.
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [list]
 {{- if not .Values.readOnly }}
 # HPAs of ours.
 - apiGroups: [autoscaling]

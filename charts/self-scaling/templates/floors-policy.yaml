@@ -68,13 +68,15 @@ spec:
       expression: "[oldObject, object].map(o, int(o.spec.?behavior.?scaleDown.?stabilizationWindowSeconds.orValue(-1)))"
     {{- range $name, $f := $fields }}
     {{- $v := printf "variables.%s" $name }}
-    # The {{ $name }} is borrowed, and the request is no backup with its own record.
+    # The {{ $name }} is borrowed, and the request is no backup with its own record.{{ if eq $name "floor" }} An off-peak minimum is never kept.{{ end }}
     - name: {{ $name }}Kept
       expression: >-
         {{ $v }}[0] >= 0 && {{ if ne $name "floor" }}{{ $v }}[1] >= 0 && {{ end }}variables.before[?'{{ $mark }}{{ $f.mark }}'].orValue('') == string({{ $v }}[0]) &&
         variables.before[?'{{ $mark }}{{ $f.own }}'].orValue('').matches('^([0-9]{1,9}|unset|none)( |$)') &&
         variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0] != string({{ $v }}[0]) &&
-        {{- if eq $name "target" }}
+        {{- if eq $name "floor" }}
+        [variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0]].all(own, own in ['unset', 'none'] || {{ $v }}[0] > int(own) || {{ $v }}[1] == {{ $v }}[0]) &&
+        {{- else if eq $name "target" }}
         [variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0]].all(own, own in ['unset', 'none'] || {{ $v }}[1] >= int(own)) &&
         {{- end }}
         ['{{ $mark }}{{ $f.mark }}', '{{ $mark }}{{ $f.own }}'].all(k, !(k in variables.marks) || variables.marks[k] == variables.before[k])

@@ -19,7 +19,8 @@ import (
 
 // Keep changes an update of an autoscaler by a field manager, so that borrowed fields stay and the record
 // has the values that the user has sent. It never raises a field above what it was or what was sent,
-// whatever the annotations say. After the record has expired, it changes nothing.
+// whatever the annotations say, and never keeps a minimum that is below the user's.
+// After the record has expired, it changes nothing.
 func Keep(old, o *unstructured.Unstructured, manager string, now time.Time) {
 	keep(old, o, manager, now)
 }
@@ -57,6 +58,8 @@ func keep(old, o *unstructured.Unstructured, manager string, now time.Time) (war
 		case marks[f.Mark()] != before[f.Mark()], marks[f.OwnMark()] != before[f.OwnMark()]: // a backup has its own record
 			continue
 		case sent < 0 && f != loan.Floor: // the metric or the behavior is gone
+			continue
+		case f == loan.Floor && was < own && sent != was: // an off-peak minimum ends, and the controller backs off
 			continue
 		case f == loan.Target && sent < own: // the override ends, and the controller restores the window
 			continue

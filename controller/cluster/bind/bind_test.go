@@ -100,14 +100,15 @@ spec: {targetRef: {apiVersion: apps/v1, kind: Deployment, name: web}` + policy +
 
 // fixture is a cluster with one component, shop/web.
 type fixture struct {
-	t      testing.TB
-	server *clustertest.Server
-	client *cluster.Client
-	target float64        // the target CPU utilization of the decisions, 0 for the user's own
-	window int32          // the stabilization window of the decisions, 0 for the user's own
-	floors []int32        // the floors of the decisions, one every five minutes; none if it stays the same
-	reason schemas.Reason // of the decisions, if it is not FloorRaised
-	live   *schemas.Live  // of the decisions
+	t       testing.TB
+	server  *clustertest.Server
+	client  *cluster.Client
+	target  float64        // the target CPU utilization of the decisions, 0 for the user's own
+	window  int32          // the stabilization window of the decisions, 0 for the user's own
+	floors  []int32        // the floors of the decisions, one every five minutes; none if it stays the same
+	reason  schemas.Reason // of the decisions, if it is not FloorRaised
+	live    *schemas.Live  // of the decisions
+	offPeak int32          // the off-peak minimum of the decisions, for 25 minutes; 0 for none
 }
 
 func start(t testing.TB, documents string) *fixture {
@@ -142,6 +143,10 @@ func (f *fixture) write(components []*cluster.Component, floor int32, at time.Ti
 	d := &schemas.Decision{
 		Component: c.ID, Time: at, Policy: policy, MinReplicas: floor, MaxReplicas: policy.MaxReplicas,
 		Reason: schemas.FloorRaised, Message: "test", Expires: at.Add(time.Hour), Live: f.live,
+	}
+	if f.offPeak > 0 {
+		d.Policy.OffPeakMinReplicas = f.offPeak
+		d.OffPeak = &schemas.OffPeak{MinReplicas: f.offPeak, Until: at.Add(25 * time.Minute)}
 	}
 	if f.reason != "" {
 		d.Reason = f.reason

@@ -58,18 +58,27 @@ func (e *Events) PostBind(_ context.Context, _ *framework.CycleState, c *framewo
 	if !ok {
 		return
 	}
-	kind, reason := corev1.EventTypeNormal, d.Reason
+	kind, reason, message := corev1.EventTypeNormal, d.Reason, d.Message
+	offPeak := d.Applied && d.OffPeak != nil && change.isBelow(d.Policy.MinReplicas)
+	if offPeak {
+		message = d.OffPeak.Message
+	}
 	switch {
 	case !d.Applied:
 		kind = corev1.EventTypeWarning
-	case !d.Reason.UsesForecast():
+	case !d.Reason.UsesForecast() && !(offPeak && d.Reason == schemas.NothingToGain):
 		kind = corev1.EventTypeWarning
 	case change.Before == nil, change.After != nil && *change.After > *change.Before:
 		reason = schemas.FloorRaised // the change in the cluster counts, not the reason of the decision
 	default:
 		reason = schemas.FloorLowered
 	}
-	e.add(kind, string(reason), change, d.Message)
+	e.add(kind, string(reason), change, message)
+}
+
+// isBelow reports whether the change begins or ends below a number.
+func (c Change) isBelow(n int32) bool {
+	return c.Before != nil && *c.Before < n || c.After != nil && *c.After < n
 }
 
 // GivenBack reports a floor that a [Sweep] released.

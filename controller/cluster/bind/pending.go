@@ -27,8 +27,8 @@ type Written struct {
 // component whose writes keep failing waits longer each time. Write skips a decision whose component is not
 // among the given ones, and updates the autoscalers in those.
 //
-// It writes only floors: the target and the window are the user's, because nothing watches over those of
-// a decision that is not on record as applied. It never replaces the floor of a newer decision.
+// It writes only floors: the target, the window and the minimum are the user's, because nothing watches over
+// those of a decision that is not on record as applied. It never replaces the floor of a newer decision.
 func (k *Keeper) Write(ctx context.Context, now time.Time, components []*cluster.Component, decisions []*schemas.Decision, giveBack GiveBack) (Written, error) {
 	k.decisions.prune(now)
 	w := NewWriter(k.client, components)
@@ -46,6 +46,7 @@ func (k *Keeper) Write(ctx context.Context, now time.Time, components []*cluster
 			return err
 		}
 		d.Policy.TunedTarget, d.Policy.TunedWindow = 0, 0
+		d.OffPeak = nil
 		status := w.bindAny(ctx, &framework.Candidate{Component: d.Component, Now: now, Policy: d.Policy}, &d)
 		k.decisions.note(d.Component.String(), status.Err(), now)
 		applied[i], dropped[i] = status.IsSuccess(), !status.IsSuccess() && status.Err() == nil

@@ -34,7 +34,7 @@ func read(a *cluster.Autoscaler) (floor.Record, map[string]string) {
 	if r.Contested != "" || r.Fields[loan.Floor].Reset {
 		r.SetBy = a.SetBy()
 	}
-	r.Plan = floor.Plan{Floors: a.Decided(), Live: a.LiveFloor(), Target: int32(r.Fields[loan.Target].Asked), Window: int32(r.Fields[loan.Window].Asked)}
+	r.Plan = floor.Plan{Floors: a.Decided(), Live: a.LiveFloor(), OffPeak: loan.OffPeak(a.Object), Target: int32(r.Fields[loan.Target].Asked), Window: int32(r.Fields[loan.Window].Asked)}
 	if len(r.Floors) == 0 {
 		r.Floors = schemas.Moves{{MinReplicas: int32(r.Fields[loan.Floor].Asked)}}
 	}
@@ -65,6 +65,9 @@ func marksOf(r *floor.Record) map[string]string {
 	}
 	if r.Moves() || r.Rising() || r.Event.Replicas > 0 || holds && !r.Fields[loan.Floor].Overridden() {
 		out[cluster.AnnotationDecided] = cluster.SpellDecided(r.Floors)
+	}
+	if text := r.OffPeak.String(); text != "" {
+		out[cluster.AnnotationDecided] += ", " + text
 	}
 	if r.Live != nil {
 		out[cluster.AnnotationLiveFloor] = cluster.SpellLiveFloor(*r.Live)

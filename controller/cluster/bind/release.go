@@ -75,8 +75,8 @@ func forgetCopies(ctx context.Context, client *cluster.Client, namespaces []stri
 	return err
 }
 
-// ReleaseTuning gives back every target and window, and leaves the floors. They are safe only while a
-// controller writes live floors. It returns the number of changed autoscalers and all errors.
+// ReleaseTuning gives back every target, window and lowered minimum, and leaves the floors. They are safe only
+// while a controller watches the usage. It returns the number of changed autoscalers and all errors.
 func ReleaseTuning(ctx context.Context, client *cluster.Client, now time.Time, namespaces ...string) (int, error) {
 	all, err := client.Autoscalers(ctx, namespaces...)
 	if err != nil {
@@ -88,7 +88,7 @@ func ReleaseTuning(ctx context.Context, client *cluster.Client, now time.Time, n
 func everywhere(ctx context.Context, client *cluster.Client, all *cluster.Autoscalers, now time.Time, v floor.Action, namespaces []string) (int, error) {
 	list, wished := inScope(all, client.Installation, namespaces), always(wish{Intent: floor.Intent{Action: v}})
 	if v == floor.Untune {
-		list = slices.DeleteFunc(list, func(a *cluster.Autoscaler) bool { return !a.HasTarget() && !a.HasWindow() })
+		list = slices.DeleteFunc(list, func(a *cluster.Autoscaler) bool { return !a.HasTarget() && !a.HasWindow() && !a.HasOffPeak() })
 	}
 	done, err := work(ctx, client, pending(list, client.Installation, now, wished), now, wished)
 	return len(done), err

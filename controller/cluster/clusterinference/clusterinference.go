@@ -77,6 +77,7 @@ func (o Options) run(ctx context.Context, env jobs.Env) error {
 	if unchecked > 0 {
 		env.Log.WarnContext(ctx, "some floors may exceed a quota, because listing resourcequotas is refused", "workloads", unchecked)
 	}
+	o.Client.NoteDisruptionBudgets(ctx, o.Scope, known.Components())
 	shareCeilings(known)
 	quick, err := o.Client.WithLimit(bind.QPS)
 	if err != nil {

@@ -21,7 +21,7 @@ const (
 	signingOff = 16
 )
 
-// Leave gives back the targets and windows, which are safe only while a controller writes live floors. A
+// Leave gives back the targets, windows and lowered minimums, which are safe only while a controller runs. A
 // controller calls it after its work has ended, so ctx may have ended, too. If relieved is not nil, it
 // reports whether another controller goes on, and then all stays.
 func (cl *Cluster) Leave(ctx context.Context, relieved func(context.Context) bool) {
@@ -29,7 +29,7 @@ func (cl *Cluster) Leave(ctx context.Context, relieved func(context.Context) boo
 	defer cancel()
 	all, err := cl.quick.SharedAutoscalers(ctx, cl.opts.Scope.Namespaces...)
 	if err == nil {
-		tuned := slices.ContainsFunc(all.All(), func(a *cluster.Autoscaler) bool { return a.HasTarget() || a.HasWindow() })
+		tuned := slices.ContainsFunc(all.All(), func(a *cluster.Autoscaler) bool { return a.HasTarget() || a.HasWindow() || a.HasOffPeak() })
 		if !tuned || relieved != nil && relieved(ctx) {
 			return
 		}

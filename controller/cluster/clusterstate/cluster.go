@@ -158,7 +158,7 @@ func (cl *Cluster) policyOf(group cluster.ServiceKey) *v1alpha1.ScalingPolicy {
 
 // component converts a workload for the control loop.
 func component(c *workloads.Workload, policies cluster.Policies) controller.Component {
-	out := controller.Component{ID: c.ID, Replicas: c.Replicas, Conflict: c.Owner.Conflict}
+	out := controller.Component{ID: c.ID, Replicas: c.Replicas, Conflict: c.Owner.Conflict, RollingOut: c.Target.RollingOut}
 	if c.Target.Name != "" {
 		out.Target = c.Target.Kind + "/" + c.Target.Name
 	}

@@ -57,6 +57,7 @@ func Kinds() []Kind {
 		{"apps/v1", "StatefulSet", "statefulsets", true},
 		{"apps/v1", "ReplicaSet", "replicasets", true},
 		{"apps/v1", "DaemonSet", "daemonsets", false},
+		{"policy/v1", "PodDisruptionBudget", "poddisruptionbudgets", false},
 		{"batch/v1", "Job", "jobs", false},
 		{"autoscaling/v2", "HorizontalPodAutoscaler", "horizontalpodautoscalers", false},
 		{"keda.sh/v1alpha1", "ScaledObject", "scaledobjects", false},

@@ -111,6 +111,9 @@ func (e *explanation) presentFloor(x *wire.Component) {
 	if x.FloorWhy != "" {
 		e.say("", "%s", x.FloorWhy)
 	}
+	if o := d.OffPeak; o != nil && !strings.Contains(x.FloorWhy, o.Message) {
+		e.say("", "In the newest decision, %s.", o.Message)
+	}
 	if d.Shortage != nil {
 		e.say("", "Warning: %s.", (*schemas.Shortage)(d.Shortage))
 	}

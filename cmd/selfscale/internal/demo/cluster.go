@@ -230,7 +230,7 @@ func (c *Cluster) Discover(context.Context) ([]controller.Component, error) {
 		r := c.read(id)
 		x.Held, x.Live, x.Paused = r.Recorded, r.Live, c.isPaused(id.Service)
 		x.Event = eventOf(&r)
-		if r.Fields[floor.MinReplicas].Overridden() {
+		if f := r.Fields[floor.MinReplicas]; f.Desired > f.Own {
 			x.Floor, x.Expires = x.MinReplicas, r.Expires
 		}
 		out = append(out, x)

@@ -162,7 +162,14 @@ func (s *subject) decide(change func(*schemas.Decision), floors ...int32) {
 	}
 }
 
-func tuned(d *schemas.Decision)    { d.Policy.TunedTarget, d.Policy.TunedWindow = .8, 60 }
+func tuned(d *schemas.Decision) { d.Policy.TunedTarget, d.Policy.TunedWindow = .8, 60 }
+
+// lowered gives a decision an off-peak minimum of 1 for 25 minutes.
+func lowered(d *schemas.Decision) {
+	d.Policy.OffPeakMinReplicas = 1
+	d.OffPeak = &schemas.OffPeak{MinReplicas: 1, Until: d.Time.Add(25 * time.Minute)}
+}
+
 func followed(d *schemas.Decision) { d.Live = &schemas.Live{MaxReplicas: d.MaxReplicas} }
 
 // reconcile lets minutes pass, and then takes a turn of the controller.
@@ -261,6 +268,41 @@ var contract = map[string]func(s *subject){
 		s.has("under a low one", "6-20 70% 0s")
 		s.follow(50)
 		s.has("under one above maxReplicas", "20-20 70% 0s")
+	},
+	"an off-peak minimum gives way to floors, and ends at its time": func(s *subject) {
+		s.decide(lowered, 2, 6, 2)
+		s.has("after the run", "1-20 70% 0s")
+		c := s.component()
+		s.same("floor, minReplicas and the user's own", []any{c.Floor, *c.MinReplicas, c.Least}, []any{nil, 1, 2})
+		s.reconcile(5, true)
+		s.has("under a floor", "6-20 70% 0s")
+		s.reconcile(19, true)
+		s.has("after the floor", "1-20 70% 0s")
+		s.reconcile(1, true)
+		s.has("when the next run is late", original)
+		s.same("a record", s.component().Held, false)
+	},
+	"a doubt of the controller ends an off-peak minimum": func(s *subject) {
+		s.decide(lowered, 2)
+		s.same("writes", []int{s.follow(0), s.follow(2), s.follow(0)}, []int{0, 1, 0})
+		s.has("after a live floor at the user's value", original)
+		s.decide(lowered, 2)
+		s.has("after the next run", "1-20 70% 0s")
+		s.reconcile(0, false)
+		s.has("when the decision is no longer trusted", original)
+	},
+	"a pause and another mode end an off-peak minimum": func(s *subject) {
+		for _, service := range []string{web.Service, ""} {
+			s.decide(lowered, 2)
+			s.pause(service, true)
+			s.same("released", s.reconcile(0, true).Released, onlyWeb)
+			s.has("during the pause", original)
+			s.pause(service, false)
+		}
+		s.decide(lowered, 2)
+		s.set(inMode(schemas.Shadow))
+		s.reconcile(0, true)
+		s.has("in mode Shadow", original)
 	},
 	"a live floor needs a decision that allows it": func(s *subject) {
 		s.decide(followed, 5)

@@ -11,9 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -52,34 +50,17 @@ func inNamespace(o *metav1.ObjectMeta, namespace string) bool {
 // FewestPods returns the lowest number of pods at which the PodDisruptionBudgets still let a node be drained, and
 // the name of the one that asks for it. Without the workload's object, which may be nil, each of the namespace counts.
 func (r *Rules) FewestPods(namespace string, workload *Object) (pods int32, name string) {
+	var template []map[string]string
+	if workload != nil && !workload.Partial {
+		template = append(template, workload.Template.Labels)
+	}
 	for i := range r.budgets {
 		b := &r.budgets[i]
-		selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
-		known := workload != nil && !workload.Partial && err == nil
-		if !inNamespace(&b.ObjectMeta, namespace) || known && !selector.Matches(labels.Set(workload.Template.Labels)) {
-			continue
-		}
-		if n := drainable(b.Spec.MinAvailable); n > pods {
+		if n := cluster.Drainable(b, template...); n > pods && inNamespace(&b.ObjectMeta, namespace) {
 			pods, name = n, cluster.Printable(b.Name)
 		}
 	}
 	return pods, name
-}
-
-// drainable returns the fewest pods of which one may be evicted. It is 0 if their number makes no difference.
-func drainable(minAvailable *intstr.IntOrString) int32 {
-	if minAvailable == nil {
-		return 0
-	}
-	if minAvailable.Type == intstr.Int {
-		return min(minAvailable.IntVal, schemas.MaxReplicas) + 1
-	}
-	for pods := 1; pods <= 100; pods++ { // 99 % need the most
-		if needed, err := intstr.GetScaledValueFromIntOrPercent(minAvailable, pods, true); err == nil && needed < pods {
-			return int32(pods)
-		}
-	}
-	return 0
 }
 
 // Bound is a limit for the request of a container, with its reason as a clause and a remedy.

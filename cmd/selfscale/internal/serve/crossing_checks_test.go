@@ -28,6 +28,9 @@ func (x *crossing) checkWrite(w *workloadModel, before int) {
 	}
 	x.note("    %s: minReplicas %d -> %d", w, before, w.minReplicas)
 	x.update()
+	if w.minReplicas < min(before, w.own) {
+		x.checkLowering(w)
+	}
 	switch least, most := x.bounds(w); {
 	case w.minReplicas < least && w.minReplicas < before:
 		x.fail("dip: %s falls from %d to %d, while %d are asked for", w, before, w.minReplicas, least)
@@ -86,7 +89,7 @@ func (x *crossing) checkCeiling(e entryModel) {
 			return
 		}
 		if _, byEvents := x.ofEvents(w); byEvents == 0 && w.hasHPA {
-			added += w.minReplicas - w.own
+			added += max(0, w.minReplicas-w.own)
 		}
 	}
 	if added > e.ceiling {
@@ -124,7 +127,7 @@ func (x *crossing) checkPolicy(w *workloadModel) {
 	switch mode, raised := x.shownMode(w), w.minReplicas > w.own; {
 	case mode != "" && c.Mode != mode:
 		x.fail("policy: %s has the mode %s, want %s", w, c.Mode, mode)
-	case c.Applied != raised, raised && (c.Floor == nil || int(*c.Floor) != w.minReplicas):
+	case c.Applied != raised, w.minReplicas != w.own && (c.Floor == nil || int(*c.Floor) != w.minReplicas):
 		x.fail("policy: %s has a minReplicas of %d over its own %d, and the status %s", w, w.minReplicas, w.own, asJSON(c))
 	case x.fairShare(w) == mostPods && w.planned.owed == w.planned.most.value && w.planned.owed > 0 && floorsReady.Status != "True":
 		x.fail("condition: %s has its floor, and the condition %s", w, asJSON(floorsReady))

@@ -29,7 +29,7 @@ const (
 )
 
 var apiPaths = map[string]string{
-	hpas: "/apis/autoscaling/v2", "deployments": "/apis/apps/v1", "configmaps": "/api/v1",
+	hpas: "/apis/autoscaling/v2", "deployments": "/apis/apps/v1", "configmaps": "/api/v1", disruptionBudgets: "/apis/policy/v1",
 	policies: "/apis/self-scaling.github.io/v1alpha1", scalingEvents: "/apis/self-scaling.github.io/v1alpha1",
 }
 

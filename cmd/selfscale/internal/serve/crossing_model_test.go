@@ -109,6 +109,8 @@ type workloadModel struct {
 	wanted, pods, minReplicas int
 	expires                   time.Time
 
+	offPeak *offPeakModel // nil for all but one
+
 	promoted  bool
 	trial     lasting[bool]
 	planned   claim // the floor of runs
@@ -274,6 +276,9 @@ func (m *model) update() {
 			}
 		}
 		m.updatePlanned(w)
+		if w.offPeak != nil {
+			m.updateOffPeak(w)
+		}
 		sure, _ := m.modes(w)
 		w.situation.set(fmt.Sprint(sure, w.hasHPA, w.hpaPaused, w.groupPaused, m.allPaused, w.own, w.minReplicas, w.pods, w.announced))
 	}
@@ -316,6 +321,9 @@ func (m *model) count(e *eventModel, w *workloadModel, c *eventClaim) {
 	}
 	c.fewest = min(c.fewest, w.pods)
 	c.highest = max(c.highest, w.pods)
+	if w.offPeak != nil { // an event begins from its own minReplicas, also if that is lowered
+		c.highest = max(c.highest, w.own)
+	}
 	for _, other := range m.events {
 		c.repeated = c.repeated || other != e && other.times > 1 && other.claims[w] != nil && other.claims[w].allowed > 0
 	}
@@ -427,7 +435,11 @@ func (m *model) ofEvents(w *workloadModel) (owed, allowed int) {
 // bounds returns the range in which the minReplicas of a workload must be.
 func (m *model) bounds(w *workloadModel) (least, most int) {
 	owed, allowed := m.ofEvents(w)
-	return max(w.own, w.planned.owed, owed), max(w.own, w.planned.allowed, allowed)
+	least = m.lowestMinimum(w)
+	if floor := max(w.planned.owed, owed); floor > w.own { // a lower one is not written
+		least = floor
+	}
+	return least, max(w.own, w.planned.allowed, allowed)
 }
 
 // forgive ends what is owed to a workload, because its users have reset its HPA.

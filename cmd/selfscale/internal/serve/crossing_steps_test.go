@@ -46,7 +46,14 @@ func (x *crossing) step() {
 		x.addSale, x.addSale, x.addHold, x.addHold, x.addFollower, x.editEvent, x.editEvent, x.deleteEvent,
 		x.refuse, x.refuse, x.refuse, x.deleteNamespace, x.deleteHPA, x.deploy, x.deploy,
 	)
-	x.change(func() { step(w) })
+	x.change(func() {
+		step(w)
+		for _, w := range x.workloads {
+			if w.offPeak != nil && w.namespace != x.deleted {
+				x.offPeakStep(w)
+			}
+		}
+	})
 }
 
 func (x *crossing) restart() {
@@ -315,16 +322,17 @@ func (x *crossing) deleteHPA(w *workloadModel) {
 }
 
 func (x *crossing) deploy(w *workloadModel) {
+	lowered, own := w.hasHPA && w.minReplicas < w.own, oneOf(x.random, w.own, 1, 2, 3)
+	if w.offPeak != nil && own < daytimePods {
+		own += daytimePods
+	}
 	// The manual says that a minimum which equals the floor cannot be told from it.
-	if own := oneOf(x.random, w.own, 1, 2, 3); own != w.minReplicas {
+	if own != w.minReplicas {
 		w.own = own
 	}
 	w.hasHPA = true
 	x.cluster.applyHPA(w)
-	x.note("HPA %s is applied with a minReplicas of %d, and has %d", w, w.own, w.minReplicas)
-	if !x.admission {
-		x.forgive(w)
-	}
+	x.deployed(w, lowered)
 }
 
 // finish ends all trouble and all floors in one of the ways that the manual has, and checks what is left.

@@ -48,13 +48,16 @@ const (
 
 // crossing is one seed: selfscale serve as it ships, a fake cluster, and users who do things in random order.
 type crossing struct {
-	t       *testing.T
-	random  *rand.Rand
-	cluster *fakeCluster
-	store   *artifact.Store
-	server  *server // nil while the controller is down
-	stop    func()
-	backAt  time.Time // of a controller that is down
+	t      *testing.T
+	random *rand.Rand
+	// quietRandom is for the off-peak minimum, and lowerings counts the writes that go further below the user's value.
+	quietRandom *rand.Rand
+	lowerings   int
+	cluster     *fakeCluster
+	store       *artifact.Store
+	server      *server // nil while the controller is down
+	stop        func()
+	backAt      time.Time // of a controller that is down
 
 	// mu guards the model against the requests of the controller.
 	mu sync.Mutex
@@ -75,12 +78,16 @@ func TestClosedLoopCrossesTheFeatures(t *testing.T) {
 	utilruntime.ErrorHandlers = nil
 	defer func() { utilruntime.ErrorHandlers = handlers }()
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
-	seeds, ran := seedsToCross(t), 0
+	seeds, ran, lowerings := seedsToCross(t), 0, 0
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			ran++
-			cross(t, seed)
+			lowerings += cross(t, seed)
 		})
+	}
+	t.Logf("minReplicas was lowered %d times in %d seeds", lowerings, ran)
+	if ran >= 6 && lowerings == 0 {
+		t.Error("no seed has lowered a minReplicas")
 	}
 	if ran == 0 {
 		t.Fatal("no seed has run; check -crossings, -crossing-seeds and -run")
@@ -104,12 +111,14 @@ func seedsToCross(t *testing.T) (seeds []uint64) {
 	return seeds
 }
 
-func cross(t *testing.T, seed uint64) {
+// cross runs a seed, and returns how often it has lowered a minReplicas.
+func cross(t *testing.T, seed uint64) (lowerings int) {
 	api, stopAPI := newAPIServer(t)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(crossingStart))
-		x := &crossing{t: t, random: rand.New(rand.NewPCG(seed, 0))}
+		x := &crossing{t: t, random: rand.New(rand.NewPCG(seed, 0)), quietRandom: rand.New(rand.NewPCG(seed, 1))}
 		x.model = newModel(x.random)
+		x.chooseOffPeak(x.quietRandom)
 		x.cluster = newFakeCluster(x, api)
 		x.store = storeWithHistory(t, x.workloads)
 		defer func() {
@@ -129,7 +138,9 @@ func cross(t *testing.T, seed uint64) {
 		if !t.Failed() {
 			x.finish()
 		}
+		lowerings = x.lowerings
 	})
+	return lowerings
 }
 
 // pass lets time pass, and checks the cluster at each tick.
@@ -228,6 +239,9 @@ func (all steadyUsage) Samples(_ context.Context, from, to time.Time, step time.
 	pods, request := int32(usualPods), 1.
 	for at := from; at.Before(to); at = at.Add(step) {
 		for _, w := range all {
+			if w.offPeak == nil && to.Sub(at) > 26*time.Hour { // only an off-peak minimum needs several days
+				continue
+			}
 			cpu := &schemas.Usage{Mean: usualCores, Max: usualCores, Count: 15}
 			err = errors.Join(err, add(&schemas.Sample{Component: w.id(), Start: at, CPU: cpu, Replicas: &pods, CPURequest: &request}))
 		}
@@ -240,7 +254,7 @@ func (all steadyUsage) Samples(_ context.Context, from, to time.Time, step time.
 func storeWithHistory(t *testing.T, workloads []*workloadModel) *artifact.Store {
 	store := artifact.New(membucket.New(nil), artifact.Options{})
 	env := jobs.Env{Store: store, Log: slog.New(slog.DiscardHandler), Run: "history", Now: time.Now().UTC(), Version: "test"}
-	check(t, collector.New(steadyUsage(workloads), collector.Options{Backfill: 26 * time.Hour})(t.Context(), env))
+	check(t, collector.New(steadyUsage(workloads), collector.Options{Backfill: 74 * time.Hour})(t.Context(), env))
 	yesterday := daily.Table{Day: crossingStart.Truncate(24*time.Hour).AddDate(0, 0, -1)}
 	for _, w := range workloads {
 		b := &daily.Balance{Shadow: true, Minutes: 1440, Matched: 1440, Alone: daily.Scaling{Short: 20, Hours: 96}, With: daily.Scaling{Short: 30, Hours: 100}}
@@ -248,6 +262,10 @@ func storeWithHistory(t *testing.T, workloads []*workloadModel) *artifact.Store 
 			b.With.Short = 0
 		}
 		yesterday.Of(w.id()).Balance = b
+		if w.offPeak != nil { // with this margin, its load needs the usual pods
+			chosen := schemas.Outcome{Quantile: .5, Target: .5, OffPeakMargin: 1.25, Hours: 700}
+			yesterday.Of(w.id()).Choice = &schemas.Choice{Days: 7, Alone: schemas.Outcome{Target: .5, Hours: 1100}, Floor: chosen, Best: chosen, OffPeakMin: 3}
+		}
 	}
 	check(t, daily.Write(t.Context(), store, "test", yesterday))
 	return store

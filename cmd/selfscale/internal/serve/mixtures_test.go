@@ -114,12 +114,18 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 			changes[all[i].Component] = rollouts(at)
 			described[i] += text
 		}
+		if *offPeak > 0 {
+			described[i] += sizeForTheDay(&all[i])
+		}
 	}
 	x := trial{days: 14, installed: weekLong - 60, change: func(c *sim.Cluster, minute int) {
 		for id, change := range changes {
 			check(t, change(c, id, minute))
 		}
 	}}
+	if lowest := int32(*offPeak); lowest > 0 {
+		x.settings.OffPeakMinReplicas = &lowest
+	}
 	x.run(t, all)
 	harm, dearer, dearest, sum, sumAlone := math.MinInt, math.Inf(-1), math.Inf(-1), 0, 0
 	for i, w := range all {
@@ -127,6 +133,9 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 		said, atLeast := above(report.Floors, report.Today), ""
 		if w.Component.Service == schemas.TuningApply {
 			said = above(report.Advised, report.Today)
+		}
+		if *offPeak > 0 {
+			said = x.replayed(t, w.Component)
 		}
 		with, alone := x.bad(w.Component, 1)
 		cost, tell, verdict := x.cost(w.Component, 7, 14), t.Logf, "ok"

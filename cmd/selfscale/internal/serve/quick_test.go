@@ -20,6 +20,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/live"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/internal/learned"
 	"github.com/self-scaling/self-scaling/internal/minute"
 	"github.com/self-scaling/self-scaling/jobs"
@@ -88,12 +89,17 @@ func (q *quick) minute() {
 				q.flat[d.Component] = true
 			}
 		}
+		if o := d.OffPeak; o.Lowers(now) {
+			if readings, _ := q.cluster.Recent(d.Component); floor.Doubt(o.MinReplicas, o.PerPod, readings) != "" {
+				floors[d.Component] = schemas.LiveFloor{Replicas: d.Policy.MinReplicas}
+			}
+		}
 		if d.Live != nil {
 			readings, at := q.cluster.Recent(d.Component)
 			if d.Live.Metric != "" {
 				readings = q.cluster.RecentMetric(d.Component, d.Live.Metric)
 			}
-			floors[d.Component] = schemas.LiveFloor{Replicas: q.followers[i].Follow(d.Live, d.Policy.LeadTime, readings, at).Replicas}
+			floors[d.Component] = schemas.LiveFloor{Replicas: max(floors[d.Component].Replicas, q.followers[i].Follow(d.Live, d.Policy.LeadTime, readings, at).Replicas)}
 		}
 	}
 	_, err := q.cluster.ReconcileFloors(ctx, now, func(id schemas.ComponentID) bool { return !q.flat[id] })
@@ -121,6 +127,7 @@ func (q *quick) decide(now time.Time) {
 		}
 		k := inference.NewCandidate(q.histories[id], now, q.cluster, previous)
 		k.Plateau = q.plateaus[id]
+		k.Doubt = tuning.OffPeakDoubt(&q.recentPast(id).Scaled, &k.Policy, now)
 		q.decider.Ignore(k)
 		tuning.Weigh(k, q.night.Of(id).Evidence)
 		q.recentPast(id).Watch(k)

@@ -38,6 +38,8 @@ type hpaValues struct {
 type morning struct {
 	workload sim.Workload
 	until    int
+	// settings are those of the simulated policy, besides its mode and its tuning.
+	settings schemas.Settings
 	// change is called before each minute. It may be nil.
 	change func(c *sim.Cluster, minute int)
 }
@@ -63,6 +65,8 @@ func (x morning) run(t *testing.T, shipped bool) (out outcome) {
 		services, pods := demo.Services{Cluster: cluster}, cluster.Source()
 		policies, err := services.Policies(t.Context())
 		check(t, err)
+		x.settings.Mode = policies[0].Settings.Mode
+		policies[0].Settings = x.settings
 		policies[0].Settings.Tuning = &id.Service
 		check(t, services.Replace(t.Context(), policies))
 		days := observe(pods)

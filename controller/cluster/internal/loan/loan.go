@@ -189,12 +189,24 @@ func (f Field) Read(o *unstructured.Unstructured) floor.State {
 		s.Own = Unset
 	case f == Window && dropped:
 		s.Own = None
+	case f == Floor && readable && own > Most(o) && OffPeak(o).Lowers():
+		s.Own, s.By = Most(o), by // the lowered minimum has let a lower maximum pass
 	case !readable, f == Floor && own > Most(o), f == Target && own <= 0, f == Window && own > longestWindow:
 		// Somebody has edited the record, and the API server would refuse its value.
 	default:
 		s.Own, s.By = own, by
 	}
 	return s
+}
+
+// OffPeak returns the off-peak minimum on record. It is the last entry of the decided floors.
+func OffPeak(o *unstructured.Unstructured) floor.OffPeak {
+	decided, _, _ := unstructured.NestedString(o.Object, "metadata", "annotations", Prefix+"decided")
+	last := strings.TrimSpace(decided[strings.LastIndexByte(decided, ',')+1:])
+	if !strings.Contains(last, "off-peak") { // as in most records
+		return floor.OffPeak{}
+	}
+	return floor.ParseOffPeak(last)
 }
 
 // longestWindow is the limit of Kubernetes.

@@ -1,0 +1,124 @@
+package floor
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// OffPeak is the part of a [Plan] that lowers the user's minReplicas. The zero value lowers nothing.
+//
+// Only a decision lowers the minimum. Any writer ends that when it sees a doubt: see [Record.doubted].
+type OffPeak struct {
+	// Replicas takes the place of each planned floor up to Instead, the minReplicas that it was decided for. If it
+	// is 0, no decision may lower the minimum before Until.
+	Replicas, Instead int32
+	Until             time.Time
+}
+
+// offPeakBackoff is the time for which the user's minReplicas stays after a deployment or an event.
+const offPeakBackoff = time.Hour
+
+// offPeakOf returns what a decision asks for at an instant.
+func offPeakOf(d *schemas.Decision, now time.Time) OffPeak {
+	if !d.OffPeak.Lowers(now) || d.Policy.OffPeakMinReplicas == 0 {
+		return OffPeak{}
+	}
+	return OffPeak{Replicas: d.OffPeak.MinReplicas, Instead: d.Policy.MinReplicas, Until: d.OffPeak.Until}
+}
+
+// Planned returns the planned floor of a decision at an instant, or the off-peak minimum that takes its place.
+func Planned(d *schemas.Decision, at time.Time) int32 { return offPeakOf(d, at).replace(d.FloorAt(at)) }
+
+// Doubt says why the newest readings of the load end an off-peak minimum, or returns "". They are a minute apart, and
+// an unknown one is NaN. A single gap is no doubt.
+//
+// A load that nearly fills the pods is one, because the autoscaler needs several steps from a few pods to the user's
+// value.
+func Doubt(minimum int32, perPod float64, readings []float64) string {
+	newest := math.NaN()
+	for _, v := range readings[max(0, len(readings)-2):] {
+		if !math.IsNaN(v) {
+			newest = v
+		}
+	}
+	switch {
+	case math.IsNaN(newest):
+		return "the usage of the last minutes is missing"
+	case newest > .9*float64(minimum)*perPod:
+		return "the load is higher than at this time on the last days"
+	}
+	return ""
+}
+
+// Lowers reports whether the minimum is lowered.
+func (o OffPeak) Lowers() bool { return o.Replicas > 0 }
+
+func (o OffPeak) backsOff() bool { return !o.Lowers() && !o.Until.IsZero() }
+
+// replace returns what counts in place of a planned floor.
+func (o OffPeak) replace(planned int32) int32 {
+	if o.Lowers() && planned <= o.Instead {
+		return o.Replicas
+	}
+	return planned
+}
+
+// The forms of an entry in an annotation.
+const (
+	loweredLayout = "off-peak %d instead of %d until %s"
+	backoffLayout = "no off-peak until %s"
+)
+
+// String formats the value for an annotation. It is empty for the zero value.
+func (o OffPeak) String() string {
+	switch until := o.Until.UTC().Format(time.RFC3339); {
+	case o.Lowers():
+		return fmt.Sprintf(loweredLayout, o.Replicas, o.Instead, until)
+	case o.backsOff():
+		return fmt.Sprintf(backoffLayout, until)
+	}
+	return ""
+}
+
+// ParseOffPeak reads the result of [OffPeak.String]. What it cannot read lowers nothing.
+func ParseOffPeak(text string) OffPeak {
+	var o OffPeak
+	var until string
+	_, err := fmt.Sscanf(text, loweredLayout, &o.Replicas, &o.Instead, &until)
+	if err != nil || o.Replicas < 1 {
+		o = OffPeak{}
+		_, err = fmt.Sscanf(text, backoffLayout, &until)
+	}
+	if err == nil {
+		o.Until, err = time.Parse(time.RFC3339, until)
+	}
+	if err != nil {
+		return OffPeak{}
+	}
+	return o
+}
+
+// doubted returns the record without an off-peak minimum that no longer holds, and reports whether that is a change.
+func (r Record) doubted(in *Intent, now time.Time) (Record, bool) {
+	before := r.OffPeak
+	deployed := r.Fields[MinReplicas].Reset
+	event := r.Event.Replicas > 0 || in.Action == Schedule && in.Event.Replicas > 0 // also one below the user's value
+	switch {
+	case before.Lowers() && (deployed || event):
+		r.OffPeak = OffPeak{Until: now.Add(offPeakBackoff)}
+	case !now.Before(before.Until), before.Lowers() && (in.Action == Untune || r.ownMinimum() > before.Instead):
+		r.OffPeak = OffPeak{}
+	}
+	return r, r.OffPeak != before
+}
+
+// lowestMinimum returns the minReplicas that the autoscaler has without floors.
+func (r *Record) lowestMinimum() int32 {
+	if r.OffPeak.Lowers() {
+		return min(r.OffPeak.Replicas, r.ownMinimum())
+	}
+	return r.ownMinimum()
+}
