@@ -246,7 +246,11 @@ func (s *search) follow(p *plan, days []tuning.Day) (_ replay.Totals, err error)
 		alone, err := s.alone(p.Advice)
 		return alone.totals, err
 	case way.Target > 0 || way.Stabilization > 0:
-		if days, err = p.review.For(way.apply(s.w).Workload).Walk(s.price); err != nil {
+		past := *s.past
+		s.allow(&past)
+		past.Workload = way.apply(s.w).Workload
+		past.OffPeakMin = p.OffPeakMinReplicas
+		if days, err = p.review.For(&past).Walk(s.price); err != nil {
 			return replay.Totals{}, err
 		}
 	}

@@ -64,6 +64,7 @@ func Try(w *Workload, from, to time.Time, ways []Way) ([]replay.Totals, error) {
 		counted[at] = covered(&w.Workload, at)
 	}
 	reviews := map[Way]*tuning.Review{} // by what forecasts and floors depend on
+	var last *tuning.Review
 	for i := range ways {
 		way := &ways[i]
 		changed := way.apply(w)
@@ -81,9 +82,14 @@ func Try(w *Workload, from, to time.Time, ways []Way) ([]replay.Totals, error) {
 			}
 			review := reviews[key]
 			if review == nil {
-				review = way.past(changed, to).Review(from)
+				past := way.past(changed, to)
+				review = past.Review(from)
+				if last != nil {
+					review = last.For(past)
+				}
 				reviews[key] = review
 			}
+			last = review
 			out[i], err = way.walk(changed, review, counted)
 		default:
 			start := from.Add(-day) // the autoscaler is in its stride when the first day begins

@@ -108,7 +108,7 @@ func (s *search) suppose(best *plan) ([]supposed, error) {
 	other, flag := w.stated()
 	past := *s.past
 	past.Workload = other.Workload
-	stated := supposed{search: newSearch(other, &past, s.reviews[0].For(other.Workload), s.from, s.price), needs: []evidence{{
+	stated := supposed{search: newSearch(other, &past, s.reviews[0].For(&past), s.from, s.price), needs: []evidence{{
 		"the measured capacity of a pod", flag, "the data does not show that a pod can serve " + w.spell(1), "Measure what a pod can serve, and state it as in " + flag,
 	}}}
 	if stated.plan, err = stated.best(); err != nil {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/self-scaling/self-scaling/autoscaler/live"
-	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -18,19 +17,22 @@ func (r *Review) Allowing(change func(*Past)) *Review {
 	return &out
 }
 
-// For returns a review of the same load under another target, window or capacity. It takes over the forecasts and
-// the nowcasts that have been made.
-func (r *Review) For(w replay.Workload) *Review {
-	past := *r.past
-	past.Workload = w
-	m := &made{forecasts: r.made.forecasts, floors: map[setting][]int32{}, sights: slices.Clone(r.made.sights)}
-	perPod := past.perPod(w.Load(), past.capacity(w.Load()))
+// For returns a review of the same days and load under another past, whose autoscaler, capacity and policy may differ.
+// It takes over the forecasts and the nowcasts that have been made, if they look as far ahead.
+func (r *Review) For(p *Past) *Review {
+	m := &made{floors: map[setting][]int32{}}
+	perPod := p.perPod(p.load(), p.capacity(p.load()))
+	if p.lead() != r.past.lead() || !(perPod > 0) {
+		return newReview(p, r.start, m)
+	}
+	m.forecasts = r.made.forecasts
+	m.sights = slices.Clone(r.made.sights)
 	allowed := map[*schemas.Live]*schemas.Live{nil: nil}
 	for i, x := range m.sights {
 		if _, ok := allowed[x.allowed]; !ok {
-			allowed[x.allowed] = live.Resized(*x.allowed, perPod, w.MaxReplicas)
+			allowed[x.allowed] = live.Resized(*x.allowed, perPod, p.Workload.MaxReplicas)
 		}
 		m.sights[i].allowed = allowed[x.allowed]
 	}
-	return newReview(&past, r.start, m)
+	return newReview(p, r.start, m)
 }

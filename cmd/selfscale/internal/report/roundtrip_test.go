@@ -8,6 +8,11 @@ import (
 	"io"
 	"math"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/autoscaler/tuning"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/report"
@@ -23,12 +29,18 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-var roundTrips = flag.Int("round-trips", 3, "number of workloads that follow their recommendations")
+var (
+	roundTrips     = flag.Int("round-trips", 3, "number of workloads that follow their recommendations")
+	firstRoundTrip = flag.Int("first-round-trip", 0, "seed of the first one")
+)
 
 // follower is a workload that applies whatever a report writes.
 type follower struct {
 	options            cli.ReportOptions
 	deployment, scaler string
+	// available is the minAvailable of its PodDisruptionBudget, and defaults are those of its installation.
+	available int32
+	defaults  schemas.Settings
 	// demand has the cores of each minute of nine days. A core is a load of 100.
 	demand []float64
 	peak   int // MiB
@@ -38,11 +50,15 @@ func newFollower(seed uint64) *follower {
 	r := rand.New(rand.NewPCG(seed, 38))
 	f := &follower{peak: 200 + r.IntN(1000)}
 	cores, height, opens, ramp := .3+2*r.Float64(), 4*r.Float64(), 300+r.IntN(300), []float64{1, 20, 240}[r.IntN(3)]
-	for m := range 9 * 1440 {
+	every := []int{1, 5}[r.IntN(2)] // minutes between two measurements
+	for m := 0; m < 9*1440; m += every {
 		since := float64(m%1440 - opens)
-		f.demand = append(f.demand, cores*(1+height*max(0, min(1, since/ramp, (600-since)/ramp)))*(.95+.1*r.Float64()))
+		v := cores * (1 + height*max(0, min(1, since/ramp, (600-since)/ramp))) * (.95 + .1*r.Float64())
+		for range every {
+			f.demand = append(f.demand, v)
+		}
 	}
-	least, percent := 1+r.IntN(10), 50+5*r.IntN(6)
+	least, percent := 1+r.IntN([]int{6, 24}[r.IntN(2)]), 35+5*r.IntN(9)
 	f.deployment = deployment(fmt.Sprintf("{name: app, resources: {requests: {cpu: %s, memory: %dGi}}}", []string{"500m", "750m", `"1"`, `"2"`}[r.IntN(4)], 1+r.IntN(4)))
 	f.scaler = []string{
 		hpaOn(least, strings.Replace(onCPU, "70", fmt.Sprint(percent), 1)),
@@ -55,15 +71,55 @@ func newFollower(seed uint64) *follower {
 	} else if stated {
 		f.options.Autoscaler.PeakUtilization = ptr.To[int32](100)
 	}
+	f.surround(r, least)
 	return f
+}
+
+// surround gives some workloads an init container, a PodDisruptionBudget, defaults, or a wish for an off-peak minimum.
+func (f *follower) surround(r *rand.Rand, least int) {
+	if r.IntN(3) == 0 {
+		first := fmt.Sprintf("spec: {initContainers: [{name: migrate, resources: {requests: {cpu: %dm, memory: %dMi}}}], containers:", 310+200*r.IntN(8), 700*(1+r.IntN(4)))
+		f.deployment = strings.Replace(f.deployment, "spec: {containers:", first, 1)
+	}
+	if r.IntN(3) == 0 {
+		f.available = int32(r.IntN(least))
+	}
+	f.options.Protection = "balanced"
+	if r.IntN(2) == 0 {
+		f.options.Protection = []string{"economy", "balanced", "strict"}[r.IntN(3)]
+		f.options.Budget = ptr.To(int32(10 + 20*r.IntN(3)))
+		f.defaults = schemas.Settings{Mode: ptr.To(schemas.Auto), Protection: &f.options.Protection, Budget: f.options.Budget}
+	}
+	if r.IntN(4) == 0 {
+		f.options.OffPeakMin = int32(2 + r.IntN(3))
+	}
+	f.options.Prices = cli.Prices{CoreHour: .04, GiBHour: .005, Currency: "EUR"}
+}
+
+// life is a workload under its manifests, without floors.
+type life struct {
+	workload *replay.Workload
+	judged   report.Outcome
+	reserved schemas.Requests // by a pod
+}
+
+// month returns what a month costs at the replica-hours of the two judged days.
+func (l *life) month(o report.Outcome) float64 {
+	return 15 * o.ReplicaHours * (.04*l.reserved[schemas.CPU] + .005*l.reserved[schemas.Memory]/(1<<30))
+}
+
+func outcomeOf(t replay.Totals) report.Outcome {
+	return report.Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), PodStarts: t.Starts}
 }
 
 var firstDay = time.Date(2026, 4, 6, 0, 0, 0, 0, time.UTC)
 
 // live runs the nine days under the manifests, without floors. It makes them the history of the next
-// report, and returns the last two.
-func (f *follower) live(t *testing.T) (judged replay.Totals) {
-	f.options.HPA = saved(t, "all.yaml", "# rendered\n"+f.deployment+"\n---\n# rendered\n"+f.scaler)
+// report, and judges the last two.
+func (f *follower) live(t *testing.T) *life {
+	var judged replay.Totals
+	budget := fmt.Sprintf("{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web, namespace: maps}, spec: {minAvailable: %d, selector: {}}}", f.available)
+	f.options.HPA = saved(t, "all.yaml", "# rendered\n"+f.deployment+"\n---\n# rendered\n"+f.scaler+"\n---\n# rendered\n"+budget)
 	file, err := manifests.Read(f.options.HPA, "")
 	if err != nil {
 		t.Fatal(err)
@@ -92,17 +148,62 @@ func (f *follower) live(t *testing.T) (judged replay.Totals) {
 		t.Fatal(err)
 	}
 	f.options.History = saved(t, "web.csv", string(rows))
-	return judged
+	return &life{w, outcomeOf(judged), cluster.Reserved(&file.Workload(ref).Template.Spec)}
 }
 
-// under returns the last two days under a policy that a report has written.
-func (f *follower) under(t *testing.T, policy string) report.Outcome {
-	var tried cli.TriedPolicy
-	if err := yaml.Unmarshal([]byte(policy), &tried.ScalingPolicy); err != nil {
-		t.Fatal(err)
+// tuned returns the judged days, each with the target and the window that were the cheapest in the week before it.
+func (l *life) tuned(t *testing.T, price tuning.Price) report.Outcome {
+	days := func(w replay.Workload) (all [9]replay.Totals) {
+		minute := 0
+		_, err := replay.Run(replay.Config{}, &w, firstDay, make([]int32, 9*1440), func(m *replay.Minute) {
+			all[minute/1440].Count(m)
+			minute++
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return all
 	}
-	o := cli.ReplayOptions{UsageOptions: f.options.UsageOptions, Protection: "balanced", Output: cli.JSONOutput, Policies: []cli.TriedPolicy{tried}}
+	all := [][9]replay.Totals{days(*l.workload)}
+	for target := 8; target >= 4; target-- {
+		for _, window := range []time.Duration{5, 15, 30} {
+			w := *l.workload
+			w.SetTarget(float64(target) / 10)
+			w.StabilizeDown(window * time.Minute)
+			all = append(all, days(w))
+		}
+	}
+	var sum replay.Totals
+	for day := 7; day < 9; day++ {
+		week := func(days [9]replay.Totals) *replay.Totals {
+			var week replay.Totals
+			for _, d := range days[day-7 : day] {
+				week.Add(d)
+			}
+			return &week
+		}
+		sum.Add(slices.MinFunc(all, func(a, b [9]replay.Totals) int {
+			return cmp.Compare(price.CostOf(week(a), week(all[0])), price.CostOf(week(b), week(all[0])))
+		})[day])
+	}
+	return outcomeOf(sum)
+}
+
+// under returns the judged days under each of some policies, which inherit from the defaults.
+func (f *follower) under(t *testing.T, policies ...string) (all []report.Outcome) {
+	o := cli.ReplayOptions{UsageOptions: f.options.UsageOptions, Protection: "balanced", Output: cli.JSONOutput}
 	o.Days = 14
+	for _, policy := range policies {
+		var tried cli.TriedPolicy
+		inherited, _ := json.Marshal(f.defaults)
+		if err := cmp.Or(json.Unmarshal(inherited, &tried.Spec.Settings), yaml.Unmarshal([]byte(policy), &tried.ScalingPolicy)); err != nil {
+			t.Fatal(err)
+		}
+		if f.defaults.Mode != nil && *tried.Spec.Mode != *f.defaults.Mode {
+			t.Errorf("the other workloads of the group lose their mode:\n%s", policy)
+		}
+		o.Policies = append(o.Policies, tried)
+	}
 	var out strings.Builder
 	var ways report.Frontier
 	if err := report.Replay(t.Context(), o, cli.Console{Out: &out, Log: io.Discard}); err != nil {
@@ -111,43 +212,168 @@ func (f *follower) under(t *testing.T, policy string) report.Outcome {
 	if err := json.Unmarshal([]byte(out.String()), &ways); err != nil {
 		t.Fatal(err)
 	}
-	return ways.Ways[1].Outcome
+	for _, way := range ways.Ways[1:] {
+		all = append(all, way.Outcome)
+	}
+	return all
 }
 
-// Each workload applies the patches and the policy of a report, lives the same days again, and reports
-// again. It must get the figures that it was promised, and after five rounds at most there is no patch left.
-func TestFollowingTheRecommendationsKeepsTheirPromiseAndEnds(t *testing.T) {
-	rounds, mostRounds, hoursOff, minutesOff := 0, 0, 0., 0
-	for seed := range uint64(*roundTrips) {
-		f := newFollower(seed)
-		f.live(t)
-		for round := 1; ; round++ {
-			w := write(t, f.options)
-			var err, other error
-			f.deployment, err = w.patched(f.deployment)
-			f.scaler, other = w.patched(f.scaler)
-			if err != nil || other != nil {
-				t.Fatalf("seed %d, round %d: %v, %v", seed, round, err, other)
-			}
-			lived := f.live(t)
-			got := report.Outcome{BadMinutes: lived.UnderProvisionedMinutes, ReplicaHours: lived.ReplicaHours()}
-			if policy := w.files["policies/maps/atlas.yaml"]; policy != "" {
-				got = f.under(t, policy)
-			}
-			hours, minutes := math.Abs(got.ReplicaHours/w.Recommended.ReplicaHours-1), got.BadMinutes-w.Recommended.BadMinutes
-			if hours > .1 || 10*minutes > w.Recommended.BadMinutes {
-				t.Errorf("seed %d, round %d: %q and %+v promised %+v, but came to %+v", seed, round, w.Advice.Text, w.Size, w.Recommended, got)
-			}
-			t.Logf("seed %d, round %d: %s %s", seed, round, w.Advice.Text, cmp.Or(w.Size, &report.Size{}).Text)
-			rounds, mostRounds, hoursOff, minutesOff = rounds+1, max(mostRounds, round), max(hoursOff, hours), max(minutesOff, minutes)
-			if w.files["apply/maps/web.sh"] == "" {
-				break
-			}
-			if round > 5 {
-				t.Errorf("seed %d: after five rounds, the report still recommends %q and %+v", seed, w.Advice.Text, w.Size)
-				break
-			}
-		}
+var pageData = regexp.MustCompile(`(?s)<script type="application/json" id="data">(.*?)</script>`)
+
+// report returns what a report writes. It has said its table, and its page has the figures of the JSON.
+func (f *follower) report(t *testing.T) written {
+	o, folder := f.options, t.TempDir()
+	o.Write, o.Out, o.Output, o.Days = filepath.Join(folder, "advice"), filepath.Join(folder, "report.html"), cli.TableOutput, 14
+	var table strings.Builder
+	if err := report.Run(t.Context(), o, cli.Console{Out: &table, Log: io.Discard}); err != nil {
+		t.Fatal(err)
 	}
-	t.Logf("FIGURE %d workloads, %d reports, at most %d for one; replica-hours at most %.1f %% off, and at most %d more bad minutes than promised", *roundTrips, rounds, mostRounds, 100*hoursOff, minutesOff)
+	var r report.Report
+	page, err := os.ReadFile(o.Out)
+	if err == nil {
+		err = json.Unmarshal(pageData.FindSubmatch(page)[1], &r)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return written{r.Workloads[0], table.String(), filesIn(t, o.Write)}
+}
+
+// audit compares what a report has printed with what has come of it.
+type audit struct {
+	*testing.T
+	text   string // without its layout
+	before *life
+	// points and minutes are the largest differences so far: of a cost in points of today's, and of bad minutes.
+	points  float64
+	minutes int
+}
+
+// printed returns the number that the group of a pattern matches. It is 0 if that group is left out.
+func (a *audit) printed(pattern string) float64 {
+	m := regexp.MustCompile(pattern).FindStringSubmatch(a.text)
+	if m == nil {
+		a.Fatalf("the report lacks %s:\n%s", pattern, a.text)
+	}
+	v, _ := strconv.ParseFloat(m[1], 64)
+	return v
+}
+
+// near wants a figure to be within a tenth of the true one, or within some slack.
+func (a *audit) near(name string, said, got, slack float64) {
+	a.Helper()
+	if math.Abs(said-got) > max(slack, math.Abs(got)/10) {
+		a.Errorf("%s: the report says %.2f, but it came to %.2f", name, said, got)
+	}
+}
+
+// total checks the bad minutes of a total, and the change of the cost that is printed for it.
+func (a *audit) total(name string, said report.Outcome, change float64, got report.Outcome, pods *life) {
+	a.Helper()
+	today := a.before.judged
+	really := 100 * (pods.month(got)/a.before.month(today) - 1)
+	a.near(name+": change of the cost", change, really, 2)
+	a.near(name+": bad minutes", float64(said.BadMinutes), float64(got.BadMinutes), 2)
+	a.points = max(a.points, math.Abs(change-really))
+	a.minutes = max(a.minutes, said.BadMinutes-got.BadMinutes, got.BadMinutes-said.BadMinutes)
+}
+
+// concluded returns the change of the cost in a line of the conclusion, in percent.
+func (a *audit) concluded(label string) float64 {
+	const either = `: [^:]*?, and (?:the same|%s %% higher|%s %% lower) cost\.`
+	return a.printed(label+fmt.Sprintf(either, `(\d+)`, `\d+`)) - a.printed(label+fmt.Sprintf(either, `\d+`, `(\d+)`))
+}
+
+// The policies that two labels of a report name.
+const (
+	floorsOnly  = "spec: {mode: Auto}"
+	tuningApply = "spec: {mode: Auto, tuning: apply}"
+)
+
+// compared checks the totals that the recommendations are compared with.
+func (a *audit) compared(w *written, floors, applied, tuned report.Outcome) {
+	today := a.before.judged
+	a.near("today's bad minutes", a.printed(` total (\d+) `), float64(today.BadMinutes), 0)
+	a.near("today's cost", a.printed(` total \d+ (\S+) `), a.before.month(today), 0)
+	a.near("today's pod starts", a.printed(`Pod starts: (\d+) today`), float64(today.PodStarts), 2)
+	a.total("floors only", w.SelfScaling, a.printed(` total \d+ \S+ \d+ (?:same|(\S+) %)`), floors, a.before)
+	a.total("tuning: apply", w.Applied, a.concluded("apply for all"), applied, a.before)
+	a.total("tuned HPA", w.TunedHPA, a.concluded("no floors"), tuned, a.before)
+}
+
+// followed checks the totals of the recommendations. After is under their patches, and got under their policy as well.
+func (a *audit) followed(w *written, after *life, got report.Outcome) {
+	today := a.before.judged
+	a.total("as recommended", w.Recommended, a.printed(` total \d+ \S+ \d+ (?:same|\S+ %) \d+ (?:same|(\S+) %)`), got, after)
+	a.total("the conclusion", w.Recommended, a.concluded("follow the recommendations"), got, after)
+	saved := a.printed(`The recommendations (?:add|save (\S+))`) - a.printed(`The recommendations (?:save|add (\S+))`)
+	a.near("the money of a month", saved, a.before.month(today)-after.month(got), a.before.month(today)/50)
+	a.near("pod starts", a.printed(`and (\d+) if you follow`), float64(got.PodStarts), 2)
+	if w.Size == nil {
+		return
+	}
+	resized := today
+	if w.Size.CPUPercent > 0 {
+		resized = after.judged
+	}
+	a.near("the money of another size", w.Size.Saved.MoneyPerMonth, a.before.month(today)-after.month(resized), a.before.month(today)/50)
+}
+
+// round follows one report, and returns it with the life under its patches.
+func (f *follower) round(a *audit) (written, *life) {
+	t := a.T
+	w := f.report(t)
+	a.text = strings.Join(strings.Fields(w.said), " ")
+	policies := []string{floorsOnly, tuningApply}
+	policy, patched := w.files["policies/maps/atlas.yaml"], w.files["apply/maps/web.sh"] != ""
+	if policy != "" && !patched { // one replay makes the forecasts once
+		policies = append(policies, policy)
+	}
+	under := f.under(t, policies...)
+	a.compared(&w, under[0], under[1], a.before.tuned(t, tuning.PriceOf(f.options.Protection)))
+
+	var err, other error
+	f.deployment, err = w.patched(f.deployment)
+	f.scaler, other = w.patched(f.scaler)
+	if err != nil || other != nil {
+		t.Fatalf("%v, %v", err, other)
+	}
+	after := f.live(t)
+	got := after.judged
+	switch {
+	case policy != "" && patched:
+		got = f.under(t, policy)[0]
+	case policy != "":
+		got = under[2]
+	}
+	a.followed(&w, after, got)
+	if least := cmp.Or(w.Advice.OffPeakMinReplicas, after.workload.MinReplicas); least <= f.available {
+		t.Errorf("%d pods cannot be drained under a minAvailable of %d", least, f.available)
+	}
+	return w, after
+}
+
+// Each workload applies the patches and the policy of a report, lives the same days again, and reports again. Each
+// total must be what its label comes to, and after five rounds at most there is no patch left.
+func TestFollowingTheRecommendationsKeepsTheirPromiseAndEnds(t *testing.T) {
+	a, rounds, mostRounds := &audit{}, 0, 0
+	for seed := *firstRoundTrip; seed < *firstRoundTrip+*roundTrips; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			f := newFollower(uint64(seed))
+			a.T, a.before = t, f.live(t)
+			for round := 1; ; round++ {
+				w, after := f.round(a)
+				t.Logf("round %d: %s %s", round, w.Advice.Text, cmp.Or(w.Size, &report.Size{}).Text)
+				a.before = after
+				rounds, mostRounds = rounds+1, max(mostRounds, round)
+				if w.files["apply/maps/web.sh"] == "" {
+					return
+				}
+				if round > 5 {
+					t.Fatal("after five rounds, the report still has a patch")
+				}
+			}
+		})
+	}
+	t.Logf("FIGURE %d workloads, %d reports, at most %d for one; costs at most %.1f points off, and bad minutes at most %d", *roundTrips, rounds, mostRounds, a.points, a.minutes)
 }

@@ -71,19 +71,25 @@ func write(t *testing.T, o cli.ReportOptions, manifests ...string) written {
 	if err := json.Unmarshal([]byte(out.String()), &r); err != nil {
 		t.Fatal(err)
 	}
-	w := written{r.Workloads[0], strings.Join(r.Notes, "\n") + log.String(), map[string]string{}}
-	err := fs.WalkDir(os.DirFS(o.Write), ".", func(name string, entry fs.DirEntry, err error) error {
+	return written{r.Workloads[0], strings.Join(r.Notes, "\n") + log.String(), filesIn(t, o.Write)}
+}
+
+// filesIn returns the files that a report has written into a folder, by their names.
+func filesIn(t *testing.T, folder string) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	err := fs.WalkDir(os.DirFS(folder), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || name[0] == '.' {
 			return err
 		}
-		data, err := os.ReadFile(filepath.Join(o.Write, name))
-		w.files[name] = string(data)
+		data, err := os.ReadFile(filepath.Join(folder, name))
+		files[name] = string(data)
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return w
+	return files
 }
 
 var patchCommand = regexp.MustCompile(`(?m)^# kubectl patch (\w+) (\w+) -n maps --type json --patch-file `)
