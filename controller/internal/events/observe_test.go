@@ -204,3 +204,15 @@ func TestAnEventHasNotEndedWhileItsFloorCannotBeRemoved(t *testing.T) {
 		t.Errorf("after the freeze, minReplicas is %d, the error %v, and the status %+v", got, err, s)
 	}
 }
+
+func TestTheRemedyForMaxReplicasRaisesAQuotaOnlyIfItsPodsNeedThat(t *testing.T) {
+	for hard, want := range map[string]bool{"10": true, "100": false} {
+		w := newWorld(t, workload("a", auto+", maxReplicas: 2", ""),
+			"apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: team, namespace: shop}\nstatus: {hard: {pods: '"+hard+"'}, used: {pods: '0'}}")
+		w.create("sale", "duration: 1h, replicas: 17")
+		w.has(0, 2)
+		if got := obstacles(w.status("sale")); len(got) != 1 || strings.Contains(got[0], `{"pods":"19"}`) != want || strings.Contains(got[0], "resourcequota") != want {
+			t.Errorf("under a quota of %s pods, the obstacles are %q", hard, got)
+		}
+	}
+}

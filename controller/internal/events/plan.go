@@ -285,18 +285,17 @@ func (f *fleet) addHandOvers(floors event.Floors, open []*accepted) {
 }
 
 // remedyQuotas gives each obstacle of a quota the command that makes room for all pods of the event in that
-// namespace.
+// namespace. The remedy for a maxReplicas gets it too, if its pods would then meet a quota that nothing meets now.
 func (f *fleet) remedyQuotas(status *schemas.EventStatus, promised map[schemas.ComponentID]int32) {
-	floors, short := maps.Clone(promised), map[string][]schemas.ComponentID{}
+	floors, short, met := maps.Clone(promised), map[string][]schemas.ComponentID{}, map[string]bool{}
 	for i := range status.Workloads {
 		x := &status.Workloads[i]
 		floors[x.ID()] = max(floors[x.ID()], x.Floor)
-		if obstacle(x, event.Quota) != nil || obstacle(x, event.MaxReplicas) != nil { // whose remedy is run as well
+		if obstacle(x, event.Quota) != nil || obstacle(x, event.MaxReplicas) != nil {
 			floors[x.ID()] = max(floors[x.ID()], x.Asked)
-		}
-		if obstacle(x, event.Quota) != nil {
 			short[x.Namespace] = append(short[x.Namespace], x.ID())
 		}
+		met[x.Namespace] = met[x.Namespace] || obstacle(x, event.Quota) != nil
 	}
 	if len(short) == 0 {
 		return
@@ -309,6 +308,10 @@ func (f *fleet) remedyQuotas(status *schemas.EventStatus, promised map[schemas.C
 		x := &status.Workloads[i]
 		if o := obstacle(x, event.Quota); o != nil {
 			o.Command = commands[x.Namespace]
+		}
+		if o := obstacle(x, event.MaxReplicas); o != nil && o.Command != "" && !met[x.Namespace] && commands[x.Namespace] != "" {
+			o.Message += " So many pods also need a larger ResourceQuota."
+			o.Command += " && " + commands[x.Namespace]
 		}
 	}
 }
