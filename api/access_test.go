@@ -158,6 +158,7 @@ var guarded = []struct {
 	{route: "GET /v1/decisions", right: "get decisions", call: call{path: "/v1/decisions"}, status: 200},
 	{route: "GET /v1/models", right: "get models", call: call{path: "/v1/models"}, status: 200},
 	{route: "GET /v1/models/line", right: "get models", call: call{path: "/v1/models/line"}, status: 200},
+	{route: "GET /v1/summary", right: "get components", call: call{path: "/v1/summary"}, status: 200},
 	{route: "GET /v1/overview", right: "get components", call: call{path: "/v1/overview"}, status: 200},
 	{route: "POST /v1/models/rollback", right: "update models", call: call{path: "/v1/models/rollback", header: ofJSON, body: `{"model":"train-1"}`}, status: 200},
 	{route: "GET /v1/accuracy", right: "get models", call: call{path: "/v1/accuracy"}, status: 200},

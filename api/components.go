@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/self-scaling/self-scaling/api/view"
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -115,10 +116,9 @@ func (s *Server) component(c *component, f *facts, summary bool) ([]byte, error)
 		now := s.config.Clock.Now()
 		body = splice(body, "floor", strconv.AppendInt(nil, int64(f.decided.Present(&c.Component, now)), 10))
 		lost = lost && *c.AutoscalerMin < f.decided.Asked(&c.Component, now)
-		if d := (wire.Decision{}); !summary && json.Unmarshal(decision.Body, &d) == nil {
-			why, _ := json.Marshal(f.decided.Why(&c.Component, &d, now)) // a string
-			body = splice(body, "floorWhy", why)
-		}
+	}
+	if f.attention != "" {
+		body = splice(body, "attention", strconv.AppendQuote(nil, f.attention))
 	}
 	if lost {
 		body = splice(body, "floorLost", []byte("true"))
@@ -150,9 +150,13 @@ func (s *Server) getComponent(ctx context.Context, has wire.Conditional, at plac
 	r := s.roster(ctx)
 	i, ok := r.known.place(id)
 	if !ok {
-		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "component %q: there is none", id))
+		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "workload %q: there is none", id))
 	}
-	body, err := s.component(s.fresh(ctx, &r.known.components[i]), &r.facts[i], false)
+	c := s.fresh(ctx, &r.known.components[i])
+	body, err := s.component(c, &r.facts[i], false)
+	if err == nil {
+		body, err = s.withFloors(ctx, body, &c.Component, r.facts[i].decided)
+	}
 	if err != nil {
 		return nil, fail(ctx, err)
 	}
@@ -164,6 +168,24 @@ func (s *Server) getComponent(ctx context.Context, has wire.Conditional, at plac
 		body = splice(body, "plan", plan.Body)
 	}
 	return s.answer(has, body, strings.Trim(tagOf(body), `"`)), nil
+}
+
+// withFloors adds the explanation of its floor to the JSON of a component. The newest decision may be nil.
+func (s *Server) withFloors(ctx context.Context, body []byte, c *wire.Component, newest *view.Newest) ([]byte, error) {
+	var sent wire.Component
+	if err := json.Unmarshal(body, &sent); err != nil {
+		return nil, schemas.WithCode(schemas.CodeInternal, err)
+	}
+	now := s.config.Clock.Now()
+	if sent.Decision == nil {
+		newest = nil
+	}
+	if newest != nil {
+		why, _ := json.Marshal(newest.Why(c, sent.Decision, now)) // a string
+		body = splice(body, "floorWhy", why)
+	}
+	floors, err := json.Marshal(s.config.View.Floors(ctx, c, newest, sent.Decision, now))
+	return splice(body, "floors", floors), schemas.WithCode(schemas.CodeInternal, err)
 }
 
 type overviewOutput struct {

@@ -13,11 +13,11 @@ import (
 func (s *Server) Floor(id schemas.ComponentID) (int32, error) {
 	known := s.catalog.load()
 	if !known.seen {
-		return 0, schemas.Errorf(schemas.CodeUnavailable, "the components of the cluster are not read yet")
+		return 0, schemas.Errorf(schemas.CodeUnavailable, "the workloads of the cluster are not read yet")
 	}
 	c, ok := known.find(id)
 	if !ok {
-		return 0, schemas.Errorf(schemas.CodeNotFound, "namespace %s has no component %s/%s; it has %s", id.Namespace, id.Service, id.Component, known.in(id.Namespace))
+		return 0, schemas.Errorf(schemas.CodeNotFound, "namespace %s has no workload %s/%s; it has %s", id.Namespace, id.Service, id.Component, known.in(id.Namespace))
 	}
 	if c.Policy.Mode == schemas.Off {
 		return 0, nil

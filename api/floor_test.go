@@ -23,7 +23,7 @@ func TestAFloorHoldsUntilItsDecisionExpires(t *testing.T) {
 		t.Errorf("an hour after the decision, the floor is %d (%v), want 0", got, err)
 	}
 	_, err = w.Server.Floor(apitest.Shop("wbe"))
-	if want := "namespace prod has no component shop/wbe; it has shop/db, shop/web"; err == nil || err.Error() != want {
+	if want := "namespace prod has no workload shop/wbe; it has shop/db, shop/web"; err == nil || err.Error() != want {
 		t.Errorf("of an unknown component, the error is %v, want %q", err, want)
 	}
 }

@@ -130,7 +130,7 @@ func (s *Server) componentPolicy(ctx context.Context, p *ServicePolicy, componen
 	id := schemas.ComponentID{Namespace: p.Namespace, Service: p.Service, Component: component}
 	c, ok := s.catalog.load().find(id)
 	if !ok {
-		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "component %q: there is none", id))
+		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "workload %q: there is none", id))
 	}
 	return &componentPolicyOutput{componentTag(&p.ServicePolicy, component), wire.ComponentPolicy{
 		ID: c.ID, Settings: p.Components[component], Service: p.Settings, Policy: c.Policy,
@@ -170,7 +170,7 @@ func (s *Server) patchComponentPolicy(ctx context.Context, in *patchComponentInp
 	}
 	id := schemas.ComponentID{Namespace: namespace, Service: in.Service, Component: in.Component}
 	if _, ok := s.catalog.load().find(id); !ok {
-		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "component %q: there is none", id))
+		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "workload %q: there is none", id))
 	}
 	var out ServicePolicy
 	tag := func(p *wire.ServicePolicy) string { return componentTag(p, in.Component) }

@@ -31,13 +31,14 @@ type roster struct {
 
 // facts are what a component can be chosen and sorted by, besides its name and mode.
 type facts struct {
-	name              string // in lower case
-	raised, attention bool
-	lost              bool         // the floor was written, and is no longer there
-	decided           *view.Newest // the newest decision; nil if there is none
-	rise              *wire.Rise
-	err               float64 // relative to yesterday's usage; negative if it is unknown
-	balance           *wire.ComponentBalance
+	name      string // in lower case
+	raised    bool
+	attention string       // the code of a cause, or empty
+	lost      bool         // the floor was written, and is no longer there
+	decided   *view.Newest // the newest decision; nil if there is none
+	rise      *wire.Rise
+	err       float64 // relative to yesterday's usage; negative if it is unknown
+	balance   *wire.ComponentBalance
 }
 
 // Choice says which components a caller wants, and in which order. Its name is exported for
@@ -73,7 +74,6 @@ func (s *Server) roster(ctx context.Context) *roster {
 		if e, ok := errs[id]; ok {
 			f.err = e
 		}
-		f.attention = c.Policy.Mode != schemas.Off && c.Target != nil && (c.Target.Conflict != "" || !c.Target.Scalable)
 		// Both are in the order of the components.
 		for len(newest) > 0 && newest[0].Component.Compare(id) < 0 {
 			newest = newest[1:]
@@ -83,7 +83,6 @@ func (s *Server) roster(ctx context.Context) *roster {
 			f.decided = d
 			f.lost = floorLost(&c.Component, d)
 			f.raised = d.Written(&c.Component, now) && !f.lost && d.Present(&c.Component, now) > c.Policy.MinReplicas
-			f.attention = f.attention || d.Reason.WantsAttention() || d.Short || d.BudgetLimited
 			f.rise = d.RiseAfter(now)
 		}
 		for len(balances) > 0 && schemas.ComponentID(balances[0].Component).Compare(id) < 0 {
@@ -95,7 +94,8 @@ func (s *Server) roster(ctx context.Context) *roster {
 		if f.raised {
 			r.overview.Raised++
 		}
-		if f.attention {
+		f.attention = attentionOf(&c.Component, f, now)
+		if f.attention != "" {
 			r.overview.Attention++
 		}
 		if f.rise != nil {
@@ -226,7 +226,7 @@ func (r *roster) choose(c Choice) []int32 {
 		x, f := &r.known.components[i], &r.facts[i]
 		switch {
 		case c.Namespace != "" && x.ID.Namespace != namespace, c.Service != "" && x.ID.Service != c.Service, c.Mode != "" && x.Policy.Mode != c.Mode,
-			c.State == "raised" && !f.raised, c.State == "attention" && !f.attention, !strings.Contains(f.name, search):
+			c.State == "raised" && !f.raised, c.State == "attention" && f.attention == "", !strings.Contains(f.name, search):
 		default:
 			chosen = append(chosen, i)
 		}

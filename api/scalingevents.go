@@ -41,6 +41,7 @@ type (
 	}
 	eventListInput struct {
 		Name      string `query:"name" maxLength:"253" doc:"Only the events of this name"`
+		Namespace string `query:"namespace" maxLength:"63" doc:"Only the events that concern this namespace, and only their part in it"`
 		Workloads bool   `query:"workloads" doc:"Whether each status lists its workloads"`
 	}
 	eventOutput     struct{ Body schemas.ScalingEvent }
@@ -122,8 +123,11 @@ func (s *Server) listScalingEvents(ctx context.Context, in *eventListInput) (*ev
 		return nil, fail(ctx, err)
 	}
 	out := &eventListOutput{wire.ScalingEventList{Items: []schemas.ScalingEvent{}}}
+	shown := func(namespace string) bool {
+		return scopeOf(ctx).Has(namespace) && (in.Namespace == "" || in.Namespace == namespace)
+	}
 	for _, e := range all {
-		e, visible := plans.Restrict(e, scopeOf(ctx).Has)
+		e, visible := plans.Restrict(e, shown)
 		if !in.Workloads {
 			e.Status.Workloads = nil
 		}

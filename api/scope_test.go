@@ -22,7 +22,7 @@ import (
 
 // filteredRoutes answer a caller of some namespaces although their paths name none.
 var filteredRoutes = map[string]bool{
-	"GET /v1/status": true, "GET /v1/components": true, "GET /v1/overview": true, "GET /v1/decisions": true,
+	"GET /v1/status": true, "GET /v1/components": true, "GET /v1/overview": true, "GET /v1/summary": true, "GET /v1/decisions": true,
 	"GET /v1/accuracy": true, "GET /v1/balance": true, "GET /v1/savings": true, "GET /v1/savings.csv": true,
 	"GET /v1/components/{service}/{component}": true, "GET /v1/forecasts/{service}/{component}": true, "GET /v1/history/{service}/{component}": true,
 	"GET /v1/services": true, "GET /v1/enablers": true, "GET /enablers": true,
@@ -246,7 +246,7 @@ func TestATeamCannotTellWhetherOtherNamespacesExist(t *testing.T) {
 
 func TestATeamSeesAllOfItsOwn(t *testing.T) {
 	alone, shared := newShared(t), newShared(t, foreignComponents...)
-	for _, path := range []string{"/v1/components", "/v1/overview", "/v1/decisions", "/v1/balance", "/v1/savings", "/v1/savings.csv", "/v1/services", "/enablers"} {
+	for _, path := range []string{"/v1/components", "/v1/overview", "/v1/summary", "/v1/decisions", "/v1/balance", "/v1/savings", "/v1/savings.csv", "/v1/services", "/enablers"} {
 		c := call{method: "GET", path: path}
 		want := askAs(t, alone, "admin", c).body
 		if diff := cmp.Diff(want, askAs(t, shared, "team", c).body); diff != "" {

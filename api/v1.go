@@ -42,6 +42,7 @@ func (s *Server) addV1(api huma.API) {
 
 	huma.Register(api, answering[wire.ComponentList](api, filtered("/v1/components", "list-components", "The components, with summaries of their newest decisions", "components")), s.listComponents)
 	huma.Register(api, filtered("/v1/overview", "get-overview", "All components, summed up", "components"), s.getOverview)
+	huma.Register(api, filtered("/v1/summary", "get-summary", "The health of the installation, what needs attention, and what it has cost and saved, by namespace", "components"), s.getSummary)
 	component := func(path, id, summary, resource string) huma.Operation {
 		return filtered(path, id, summary, resource, http.StatusNotFound, http.StatusConflict)
 	}
@@ -219,7 +220,7 @@ func (s *Server) getStatus(ctx context.Context, _ *struct{}) (*statusOutput, err
 	speed, simulated := s.speed()
 	out := wire.Status{
 		Component: s.config.Name, Version: s.config.Version, Now: s.config.Clock.Now().UTC(), Speed: speed, Simulated: simulated,
-		Freshness:  wire.Freshness{Samples: timeOrNil(state.Samples), Forecast: timeOrNil(state.Forecast), Model: timeOrNil(state.Models), ShippedModel: state.Shipped},
+		Freshness:  s.freshness(),
 		Store:      wire.Store{OK: state.Since.IsZero() && !state.Seen.IsZero(), Since: timeOrNil(state.Since), Message: state.Message},
 		Components: s.known(ctx).modes, Paused: s.paused(), ScalingEvents: s.config.ScalingEvents != nil,
 	}
@@ -237,6 +238,11 @@ func (s *Server) getStatus(ctx context.Context, _ *struct{}) (*statusOutput, err
 		return nil, fail(ctx, err)
 	}
 	return &statusOutput{out}, nil
+}
+
+func (s *Server) freshness() wire.Freshness {
+	state := s.config.View.State()
+	return wire.Freshness{Samples: timeOrNil(state.Samples), Forecast: timeOrNil(state.Forecast), Model: timeOrNil(state.Models), ShippedModel: state.Shipped}
 }
 
 // timeOrNil returns nil for the zero time, which stands for an unknown one.
@@ -294,13 +300,13 @@ func (s *Server) resolve(ctx context.Context, p place) (schemas.ComponentID, err
 	}
 	namespaces := s.known(ctx).namespaces(p.Service, p.Component)
 	if len(namespaces) > 1 {
-		return p.ComponentID, schemas.Errorf(schemas.CodeConflict, "component %s is in the namespaces %s: name one of them in the path", p, strings.Join(namespaces, ", "))
+		return p.ComponentID, schemas.Errorf(schemas.CodeConflict, "workload %s is in the namespaces %s: name one of them in the path", p, strings.Join(namespaces, ", "))
 	}
 	if len(namespaces) == 1 {
 		p.Namespace = namespaces[0]
 	}
 	if !scopeOf(ctx).Has(p.Namespace) {
-		return p.ComponentID, schemas.Errorf(schemas.CodeNotFound, "component %q: there is none in your namespaces", p.ComponentID)
+		return p.ComponentID, schemas.Errorf(schemas.CodeNotFound, "workload %q: there is none in your namespaces", p.ComponentID)
 	}
 	return p.ComponentID, nil
 }
@@ -317,7 +323,7 @@ func (s *Server) getForecast(ctx context.Context, has wire.Conditional, at place
 		return nil, fail(ctx, err)
 	}
 	if !ok {
-		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "component %q: there is no forecast of its %s", id, of))
+		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "workload %q: there is no forecast of its %s", id, of))
 	}
 	return s.answer(has, a.Body, scopedTag(ctx, "f"+strconv.FormatUint(a.Number, 10), id)), nil
 }
@@ -348,7 +354,7 @@ func (s *Server) getHistory(ctx context.Context, has wire.Conditional, at place,
 		return nil, fail(ctx, err)
 	}
 	if !ok {
-		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "component %q: nothing was measured yet", id))
+		return nil, fail(ctx, schemas.Errorf(schemas.CodeNotFound, "workload %q: nothing was measured yet", id))
 	}
 	tag := "h" + strconv.FormatUint(a.Number, 10)
 	if alone != nil {

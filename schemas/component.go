@@ -32,7 +32,7 @@ func ParseComponentID(s string) (ComponentID, error) {
 	case 3:
 		id = ComponentID{Namespace: parts[0], Service: parts[1], Component: parts[2]}
 	default:
-		return ComponentID{}, Errorf(CodeInvalidConfig, "component %q must have the form service/component or namespace/service/component", s)
+		return ComponentID{}, Errorf(CodeInvalidConfig, "workload %q must have the form group/workload or namespace/group/workload", s)
 	}
 	return id, id.Validate()
 }

@@ -112,6 +112,9 @@ type Demand struct {
 	// the metric, for the bucket that starts at Bucket.
 	Usage  float64   `json:"usage"`
 	Bucket time.Time `json:"bucket"`
+	// Forecast is the quantile Level of that bucket in the stored forecast, if Usage is only a part of it: the part
+	// that real-time floors do not cover, or that falls into the time that counts. Otherwise it is 0.
+	Forecast float64 `json:"forecast,omitempty"`
 	// Request is what one pod requests and Utilization the share of it that
 	// should be in use.
 	Request     float64 `json:"request"`

@@ -113,7 +113,7 @@ var ours = map[string][]string{
 	"controller/internal/workloads":    {"schemas", "schemas/v1alpha1", "internal/floor", "autoscaler/plugins", "controller/cluster/..."},
 	"controller/internal/events":       {"schemas", "internal/...", "store/...", "autoscaler/replicas"},
 	"controller/internal/eventcluster": {"schemas", "schemas/v1alpha1", "internal/...", "controller/cluster/..."},
-	"controller/internal/services":     {"schemas", "schemas/v1alpha1", "internal/policyspec", "controller/cluster/...", "api", "api/wire"},
+	"controller/internal/services":     {"schemas", "schemas/v1alpha1", "internal/floor", "internal/policyspec", "controller/cluster/...", "api", "api/wire"},
 	"controller/operator":              {"schemas", "internal/event", "store/artifact", "controller/...", "api", "api/wire"},
 	// The import paths of the first release, which forward.
 	"controller/framework": {"autoscaler/framework/..."},

@@ -116,13 +116,17 @@ type Query struct {
 	Page int
 	// Fresh makes the server look for new workloads before it lists the components.
 	Fresh bool
+	// State lists only the components whose floor is "raised", or that need "attention".
+	State string
+	// Days is the number of days of savings, or 0 for the server's default.
+	Days int
 }
 
 func (q Query) values() url.Values {
 	v := url.Values{}
 	for name, value := range map[string]string{
 		"namespace": q.Namespace, "service": q.Service, "component": q.Component, "mode": q.Mode,
-		"reason": q.Reason, "pipeline": q.Pipeline, "phase": q.Phase, "search": q.Search,
+		"reason": q.Reason, "pipeline": q.Pipeline, "phase": q.Phase, "search": q.Search, "state": q.State,
 	} {
 		if value != "" {
 			v.Set(name, value)
@@ -131,7 +135,7 @@ func (q Query) values() url.Values {
 	if q.Fresh {
 		v.Set("fresh", "true")
 	}
-	for name, n := range map[string]int{"offset": q.Offset, "limit": q.Page} {
+	for name, n := range map[string]int{"offset": q.Offset, "limit": q.Page, "days": q.Days} {
 		if n > 0 {
 			v.Set(name, strconv.Itoa(n))
 		}
@@ -147,6 +151,35 @@ func (q Query) values() url.Values {
 // Status says how the server and its data are.
 func (c *Client) Status(ctx context.Context) (*wire.Status, error) {
 	return get[wire.Status](ctx, c, "v1/status", nil)
+}
+
+// Summary says whether the installation is healthy, what needs attention, and what it has cost and saved.
+func (c *Client) Summary(ctx context.Context, q Query) (*wire.Summary, error) {
+	return get[wire.Summary](ctx, c, "v1/summary", q.values())
+}
+
+// Savings returns what self-scaling has saved and cost, with the items of all pages.
+func (c *Client) Savings(ctx context.Context, q Query) (*wire.Savings, error) {
+	var all wire.Savings
+	items := []wire.SavingsItem{}
+	for item, err := range pages(ctx, c, "v1/savings", q, func(page *wire.Savings) ([]wire.SavingsItem, string) {
+		all = *page
+		return page.Items, page.Next
+	}) {
+		if err != nil {
+			return nil, err
+		}
+		items = append(items, item)
+	}
+	all.Items = items
+	return &all, nil
+}
+
+// Scaling is [Client.History] with the floor and the pods of each minute.
+func (c *Client) Scaling(ctx context.Context, id wire.ComponentID, from, to time.Time) (*wire.History, error) {
+	query := Query{From: from, To: to}.values()
+	query.Set("alone", "true")
+	return get[wire.History](ctx, c, "v1/history/"+component(id), query)
 }
 
 // Component returns one component.
@@ -168,11 +201,6 @@ func (c *Client) History(ctx context.Context, id wire.ComponentID, from, to time
 // day. The query selects components by their names.
 func (c *Client) Balance(ctx context.Context, q Query) (*wire.Balance, error) {
 	return get[wire.Balance](ctx, c, "v1/balance", q.values())
-}
-
-// Savings returns the sums of the last 30 days. The query selects a namespace or a service.
-func (c *Client) Savings(ctx context.Context, q Query) (*wire.Savings, error) {
-	return get[wire.Savings](ctx, c, "v1/savings", q.values())
 }
 
 // Models returns the models of one training, the current ones for 0.

@@ -15,6 +15,11 @@ func (c *Client) ScalingEvents(ctx context.Context) (*wire.ScalingEventList, err
 }
 
 // eventsOf returns the path of the events in a namespace. The empty one is that of the installation.
+// ScalingEventsIn is [Client.ScalingEvents] as far as they concern a namespace. An empty one means all.
+func (c *Client) ScalingEventsIn(ctx context.Context, namespace string) (*wire.ScalingEventList, error) {
+	return get[wire.ScalingEventList](ctx, c, "v1/scalingevents", Query{Namespace: namespace}.values())
+}
+
 func eventsOf(namespace string) string {
 	return "v1/scalingevents/" + segments(cmp.Or(namespace, wire.NoNamespace))
 }

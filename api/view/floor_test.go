@@ -25,7 +25,7 @@ func TestOneFloorAndWhy(t *testing.T) {
 		{schemas.Auto, 6, 19, 19, 19, nil, "This is a real-time floor: it rises."},
 		{schemas.Shadow, 6, 2, 19, 19, nil, "This is a real-time floor: it rises."},
 		{schemas.Auto, 6, 10, 7, 10, nil, "a peak CPU usage of 2.39 cores around 12:00 UTC"},
-		{schemas.Auto, 6, 10, 0, 10, []wire.Clamp{{Before: 12, After: 10, Message: "there is no room"}}, "The floor is 10 replicas instead of 12, because there is no room."},
+		{schemas.Auto, 6, 10, 0, 10, []wire.Clamp{{Before: 12, After: 10, Message: "there is no room"}}, "The workload needs 12 replicas, but its floor is limited to 10, because there is no room."},
 		{schemas.Auto, 1, 5, 0, 5, nil, "until 12:05 UTC"},
 		{schemas.Auto, 6, 3, 0, 3, nil, "a floor of 10 replicas, but the autoscaler has a minReplicas of 3"},
 		{schemas.Auto, 30, 2, 0, 2, nil, "Your own minReplicas is enough"},

@@ -25,6 +25,8 @@ type Newest struct {
 	Short bool
 	// BudgetLimited says that the budget limits the floors.
 	BudgetLimited bool
+	// Advised says that the nightly tuning recommends other settings for the autoscaler.
+	Advised bool
 	// Made and Expires are the times of the decision and of its end.
 	Made, Expires time.Time
 	// Loaded is the time at which the view read the decision. A run publishes it only after it has written its floor.

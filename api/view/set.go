@@ -137,7 +137,7 @@ func (v *View) loadSet(ctx context.Context, head artifact.Head) (_ *set, err err
 		at := &s.decisions[len(s.decisions)-1]
 		ahead[at.component] = replicas.NewOutlook(d, schemas.DefaultStep, schemas.DefaultHorizon)
 		s.newest = append(s.newest, Newest{
-			Component: v.names.name(at.component), Mode: d.Policy.Mode, Reason: at.reason, Floor: d.MinReplicas, Own: d.Policy.MinReplicas, Moves: d.Moves, OffPeak: d.OffPeak, Applied: d.Applied, pending: d.Pending, Short: d.Shortage != nil, BudgetLimited: d.BudgetWarning() != "", Made: d.Time, Expires: d.Expires, Loaded: loaded,
+			Component: v.names.name(at.component), Mode: d.Policy.Mode, Reason: at.reason, Floor: d.MinReplicas, Own: d.Policy.MinReplicas, Moves: d.Moves, OffPeak: d.OffPeak, Applied: d.Applied, pending: d.Pending, Short: d.Shortage != nil, Advised: d.Advice != "", BudgetLimited: d.BudgetWarning() != "", Made: d.Time, Expires: d.Expires, Loaded: loaded,
 		})
 		s.shipped = s.shipped || models.IsPretrained(d.Model)
 		s.trained = s.trained || d.Model != "" && !models.IsPretrained(d.Model) || d.Live != nil && d.Live.Models != 0

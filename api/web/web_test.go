@@ -20,7 +20,7 @@ import (
 )
 
 // budget is how many bytes the page may have in all before compression.
-const budget = 300_000
+const budget = 330_000
 
 func ask(t *testing.T, h http.Handler, method, target string, header http.Header) *http.Response {
 	t.Helper()

@@ -36,8 +36,11 @@ type Component struct {
 	Owned           bool               `json:"owned,omitempty" doc:"Whether self-scaling created that autoscaler"`
 	AutoscalerMin   *int32             `json:"autoscalerMinReplicas,omitempty" doc:"The present minReplicas of that autoscaler"`
 	AutoscalerAt    time.Time          `json:"-"` // when that number was read
-	Floor           *int32             `json:"floor,omitempty" doc:"The present floor, in replicas. In mode Auto, it is the minReplicas of the autoscaler. In mode Shadow, it is the minReplicas that Auto would set: the higher of the planned floor and the real-time floor"`
+	Floor           *int32             `json:"floor,omitempty" doc:"The present floor, in replicas. In mode Auto, it is the minReplicas of the autoscaler. In mode Shadow, it is the minReplicas that Auto would set: the higher of the forecast-based floor and the real-time floor"`
 	FloorWhy        string             `json:"floorWhy,omitempty" doc:"One sentence that explains the present floor; absent in a list"`
+	Floors          []FloorSource      `json:"floors,omitempty" doc:"What asks for or limits the minReplicas of the autoscaler now, and which of them wins; absent in a list"`
+	Recorded        *RecordedFloors    `json:"-"` // nil without an autoscaler
+	Attention       string             `json:"attention,omitempty" doc:"Why the workload needs attention, as a code; absent if it does not" example:"NoRequests"`
 	LiveFloor       *LiveFloor         `json:"liveFloor,omitempty" doc:"The real-time floor, which is computed each minute from the latest usage; absent if the workload gets no real-time floors"`
 	ScalingEvent    string             `json:"scalingEvent,omitempty" doc:"The namespace and the name of the ScalingEvent whose floor the autoscaler has now"`
 	FloorLost       bool               `json:"floorLost,omitempty" doc:"Whether the floor of the newest decision was written, and something else has lowered minReplicas since"`

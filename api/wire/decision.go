@@ -58,8 +58,9 @@ type Demand struct {
 	Statistic       schemas.Statistic `json:"statistic" doc:"The statistic of the interval: its mean or its highest reading" enum:"mean,peak"`
 	Level           float64           `json:"level" doc:"The quantile that the floor covers, from 0 to 1: the probability that the real usage stays below usage during the period of the decision"`
 	BucketLevel     float64           `json:"bucketLevel,omitempty" doc:"The quantile that usage has in the forecast of the whole interval; absent unless the decision covers only a part of that interval"`
-	Usage           float64           `json:"usage" doc:"The value of that quantile, in cores, bytes, or the unit of the metric"`
+	Usage           float64           `json:"usage" doc:"The usage that the forecast-based floor covers, in cores, bytes, or the unit of the metric"`
 	Bucket          time.Time         `json:"bucket" doc:"The start of its interval"`
+	Forecast        float64           `json:"forecast,omitempty" doc:"The forecast of that interval at the quantile level, if usage is only a part of it; absent if usage is that forecast"`
 	Request         float64           `json:"request" doc:"The request of one pod, in cores or bytes, or the value of the metric that the autoscaler wants for each pod"`
 	Utilization     float64           `json:"utilization" doc:"The target usage of a pod, as a share of its request"`
 	UtilizationFrom string            `json:"utilizationFrom,omitempty" doc:"The source of that share: default, policy, formula, or the workload's own autoscaler, and for a peak also headroom of the target or CPU limit; absent in old records" example:"HorizontalPodAutoscaler/web"`

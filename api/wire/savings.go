@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -61,4 +62,23 @@ type Comparison struct {
 	With  float64 `json:"with" doc:"With self-scaling"`
 	Alone float64 `json:"alone" doc:"With the autoscaler alone"`
 	Saved float64 `json:"saved" doc:"alone - with. Below 0, it is a cost"`
+}
+
+// Add adds the sum of other components. The days with results are those of the one that has most.
+func (s *SavingsSum) Add(other SavingsSum) {
+	s.KnownDays = max(s.KnownDays, other.KnownDays)
+	s.Incomplete = s.Incomplete || other.Incomplete
+	s.BadMinutes = s.BadMinutes.plus(other.BadMinutes)
+	s.ReplicaHours = s.ReplicaHours.plus(other.ReplicaHours)
+	s.PodStarts = s.PodStarts.plus(other.PodStarts)
+	s.Cost = s.Cost.plus(other.Cost)
+	s.CostPerMonth = s.CostPerMonth.plus(other.CostPerMonth)
+}
+
+// plus returns the sum of two comparisons, of which either may be unknown.
+func (c *Comparison) plus(other *Comparison) *Comparison {
+	if c == nil || other == nil {
+		return cmp.Or(c, other)
+	}
+	return &Comparison{With: c.With + other.With, Alone: c.Alone + other.Alone, Saved: c.Saved + other.Saved}
 }

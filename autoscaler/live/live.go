@@ -117,7 +117,7 @@ type Need struct {
 // Known reports whether there was a usable reading.
 func (r Reading) Known() bool { return !r.At.IsZero() }
 
-// Floor returns the number with its explanation.
+// Floor returns the number with its explanation. That stays while the number does, so it speaks of the past.
 func (n Need) Floor() schemas.LiveFloor {
 	name, resource := "CPU usage", schemas.CPU
 	if n.Metric != "" {
@@ -137,9 +137,9 @@ func (n Need) Floor() schemas.LiveFloor {
 	}
 	ahead := replicas.Count(int32(n.Ahead), "minute")
 	if n.Risk > .995 {
-		return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("%s, so %s will be needed in %s", seen, replicas.Count(n.Replicas, "pod"), ahead)}
+		return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("%s, so the load of the next %s needed %s", seen, ahead, replicas.Count(n.Replicas, "pod"))}
 	}
-	return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("%s, so the risk of needing more than %s in %s is %.1f %%", seen, replicas.Count(n.Replicas-1, "pod"), ahead, 100*n.Risk)}
+	return schemas.LiveFloor{Replicas: n.Replicas, Message: fmt.Sprintf("%s, so the risk of needing more than %s within %s was %.1f %%", seen, replicas.Count(n.Replicas-1, "pod"), ahead, 100*n.Risk)}
 }
 
 // A pod that a reading has asked for stays for up to keptFor, while it is worth its cost at keepFactor times

@@ -44,7 +44,20 @@ func (in *Input) besideLive(d *schemas.Decision, r schemas.Resource) *schemas.Fo
 	}
 	out := BesideLive(f, &in.Live.Rhythm)
 	if out != f {
-		d.Replay += " The peak leaves out short bursts, because real-time floors cover them."
+		d.Replay += " The forecast-based floor leaves out short bursts, because real-time floors cover them."
 	}
 	return out
+}
+
+// citeForecast notes what a forecast says of the buckets of some demands, where these cover only a part of that.
+func citeForecast(demands []schemas.Demand, f *schemas.Forecast) {
+	for i := range demands {
+		x := &demands[i]
+		if x.Statistic != schemas.Peak {
+			continue
+		}
+		if whole := f.PeakAt(int(x.Bucket.Sub(f.Origin)/f.Step), x.Level); whole != x.Usage {
+			x.Forecast = whole
+		}
+	}
 }

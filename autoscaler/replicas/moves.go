@@ -147,7 +147,7 @@ func FitMoves(d *schemas.Decision) {
 	for i, m := range d.Moves {
 		switch {
 		case i == 0:
-			said = fmt.Sprintf("; the planned floors are %d from %s", m.MinReplicas, m.From.UTC().Format("15:04"))
+			said = fmt.Sprintf("; the forecast-based floors are %d from %s", m.MinReplicas, m.From.UTC().Format("15:04"))
 		case m.From.Before(d.To.Add(-d.Policy.LeadTime)):
 			said += fmt.Sprintf(", %d from %s", m.MinReplicas, m.From.UTC().Format("15:04"))
 		}

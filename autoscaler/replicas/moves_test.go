@@ -126,7 +126,7 @@ func TestALimitHoldsForEachMove(t *testing.T) {
 	if want := []int32{4, 7, 5}; !slices.Equal(got, want) {
 		t.Errorf("moves %v, want %v", got, want)
 	}
-	if want := "; the planned floors are 4 from 09:00, 7 from 09:05 UTC"; !strings.HasSuffix(d.Message, want) {
+	if want := "; the forecast-based floors are 4 from 09:00, 7 from 09:05 UTC"; !strings.HasSuffix(d.Message, want) {
 		t.Errorf("the message is %q, want it to end with %q", d.Message, want)
 	}
 	replicas.Limit(&d, "Plugin", 8, "a plugin wants that many")

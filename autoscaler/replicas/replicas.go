@@ -226,6 +226,7 @@ func Plan(in Input) schemas.Decision {
 		}
 		sources = append(sources, source{f, request, in.Idle[r]})
 		rest(&d, demands, in.Idle[r])
+		citeForecast(demands, in.Forecasts[r])
 		d.Demands = append(d.Demands, demands...)
 		for _, demand := range demands {
 			if highest, known := in.Highest[r]; known && !(demand.Usage <= RangeFactor*highest) {
@@ -352,8 +353,12 @@ func Conclude(d *schemas.Decision) {
 
 // explainDemand says how a forecast leads to a number of replicas.
 func explainDemand(x *schemas.Demand) string {
-	text := fmt.Sprintf("%s %s is forecast to reach %s around %s (%.3g %% quantile), which needs %s",
-		x.Statistic, Name(x), Quantity(x.Resource, x.Usage), stamp(x.Bucket), 100*x.Level, Count(x.Replicas, "replica"))
+	text := fmt.Sprintf("%s %s is forecast to reach %s around %s (%.3g %% quantile)",
+		x.Statistic, Name(x), Quantity(x.Resource, cmp.Or(x.Forecast, x.Usage)), stamp(x.Bucket), 100*x.Level)
+	if x.Forecast > 0 {
+		text += ", and the forecast-based floor covers " + Quantity(x.Resource, x.Usage) + " of that"
+	}
+	text += ", which needs " + Count(x.Replicas, "replica")
 	if x.Resource == schemas.Custom {
 		return fmt.Sprintf("%s if each serves %s", text, Quantity(x.Resource, x.Request*x.Utilization))
 	}

@@ -558,6 +558,8 @@ networkPolicy:
 
 # Monitoring of self-scaling itself.
 metrics:
+  # -- The label that tells clusters apart in a Thanos or Mimir that has several, such as cluster. Each alert then fires for each cluster, and the dashboard shows one at a time.
+  clusterLabel: ""
   serviceMonitor:
     # -- Creates a ServiceMonitor, so that the Prometheus Operator scrapes the metrics of self-scaling.
     enabled: false

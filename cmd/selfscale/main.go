@@ -67,7 +67,7 @@ func commands() cli.Commands {
 		Pause: client.Pause, Release: client.Release, UI: client.UI,
 		CreateEvent: client.CreateEvent, ListEvents: client.ListEvents, ShowEvent: client.ShowEvent, DeleteEvent: client.DeleteEvent,
 		Forecast: client.Forecast, History: client.History,
-		Services: client.Services, Manage: client.Manage, Start: client.Start, Runs: client.Runs,
+		Status: client.Status, Savings: client.Savings, Services: client.Services, Manage: client.Manage, Start: client.Start, Runs: client.Runs,
 		Decisions: client.Decisions, Explain: client.Explain, Balance: client.Balance, Doctor: client.Doctor, Names: client.Names,
 		ListModels: client.ListModels, ShowModel: client.ShowModel, CompareModels: client.CompareModels,
 		RollBackModel: client.RollBackModel(version, clock.RealClock{}.Now),

@@ -83,7 +83,7 @@ func (p Policies) Resolve(c *Component) (Resolved, error) {
 		return r, err
 	}
 	if policy == nil && r.Policy.Mode == schemas.Auto { // a pause is known only through a policy
-		r.Policy.Mode, r.Sources["mode"] = schemas.Shadow, "the built-in default, until the service has a "+v1alpha1.Kind
+		r.Policy.Mode, r.Sources["mode"] = schemas.Shadow, "the built-in default, until the group has a "+v1alpha1.Kind
 	}
 	if policy != nil {
 		r.Policy.Events = EventPeriods(policy)[c.ID.Component]
@@ -117,7 +117,7 @@ func ownSettings(policy *v1alpha1.ScalingPolicy, component string) defaults.Merg
 	source := v1alpha1.Kind + "/" + policy.Name
 	for i := range policy.Spec.Components {
 		if c := &policy.Spec.Components[i]; c.Name == component {
-			m.Add(source+", for this component", &c.Settings)
+			m.Add(source+", for this workload", &c.Settings)
 		}
 	}
 	service := ServiceSettings(policy)
@@ -162,7 +162,7 @@ func resolve(id schemas.ComponentID, policy *v1alpha1.ScalingPolicy, entries def
 		if policy != nil {
 			source = v1alpha1.Kind + " " + policy.Namespace + "/" + policy.Name
 		}
-		return Resolved{}, schemas.Errorf(schemas.CodeInvalidConfig, "%s: component %s: %w", source, id.Component, err)
+		return Resolved{}, schemas.Errorf(schemas.CodeInvalidConfig, "%s: workload %s: %w", source, id.Component, err)
 	}
 	return r, nil
 }

@@ -75,7 +75,7 @@ func TestAPolicyWinsOverTheDefaultsSettingBySetting(t *testing.T) {
 	if p := r.Policy; p.Mode != schemas.Auto || p.Budget != .2 || p.Protection != "strict" || p.MinReplicas != 6 || p.MaxReplicas != 6 || r.Profile != "classic" {
 		t.Errorf("the settings are %+v", r)
 	}
-	if s := r.Sources; s["mode"] != "defaults[0]" || s["budget"] != "ScalingPolicy/shop" || s["protection"] != "ScalingPolicy/shop, for this component" {
+	if s := r.Sources; s["mode"] != "defaults[0]" || s["budget"] != "ScalingPolicy/shop" || s["protection"] != "ScalingPolicy/shop, for this workload" {
 		t.Errorf("the sources are %v", s)
 	}
 }

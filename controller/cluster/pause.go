@@ -101,7 +101,7 @@ func (c *Client) PauseService(ctx context.Context, key ServiceKey, pause bool) e
 		}
 	}
 	if len(errs) == 0 {
-		return schemas.Errorf(schemas.CodeNotFound, "service %q: it has no %s in namespace %q", key.Service, v1alpha1.Kind, key.Namespace)
+		return schemas.Errorf(schemas.CodeNotFound, "group %q: it has no %s in namespace %q", key.Service, v1alpha1.Kind, key.Namespace)
 	}
 	return errors.Join(errs...)
 }

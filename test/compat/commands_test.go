@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -24,7 +25,36 @@ func TestCommandsAndFlags(t *testing.T) {
 			f[program+" "+m[1]] = anything
 		}
 	}
+	f.addOldSpellings(t, dir)
 	eachRelease(t, func(t *testing.T, r release) { r.holds(t, "commands", f) })
+}
+
+// oldSpellings are the flags of releases that the help no longer shows.
+var oldSpellings = []string{"--timezone", "--file-timezone", "--times", "--hold", "--format", "--level", "--installation", "--namespace"}
+
+// flagInError finds today's name of a flag in the complaint about its missing or invalid value.
+var flagInError = regexp.MustCompile(`^selfscale: (--[\w-]+) must (have a value|be true or false)`)
+
+// addOldSpellings adds the commands and flags that work although the help hides them. Each has the facts of today's name.
+func (f facts) addOldSpellings(t *testing.T, dir string) {
+	f.addCommand(t, dir, " services")
+	f.addCommand(t, dir, " balance")
+	for name := range maps.Clone(f) {
+		if !strings.HasPrefix(name, "selfscale ") || strings.Contains(name, " -") {
+			continue
+		}
+		for _, old := range oldSpellings {
+			if _, shown := f[name+" "+old]; shown {
+				continue
+			}
+			for _, form := range []string{old, old + "=?"} {
+				complaint, _ := command(t, dir, name+" --help "+form).CombinedOutput()
+				if today := flagInError.FindSubmatch(complaint); today != nil {
+					f[name+" "+old] = f[name+" "+string(today[1])]
+				}
+			}
+		}
+	}
 }
 
 var flagWithDefault = regexp.MustCompile(`(?m)^ +(?:-\w, )?(--[\w-]+) .*\(default ([^ ]+)\)$`)

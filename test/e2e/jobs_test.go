@@ -117,9 +117,9 @@ func TestJobsByHand(t *testing.T) {
 		}
 		// A busy API answers with the number that it has seen last, which may be a minute old.
 		eventually(t, "explain tells of the floor and the target", 90*time.Second, func() error {
-			out, err := r.selfscale(t, address, token, "explain", r.namespace+"/shop/web")
+			out, err := r.selfscale(t, address, token, "explain", r.namespace+"/shop/web", "-o", "wide")
 			unwrapped := strings.Join(strings.Fields(out), " ")
-			if want := fmt.Sprintf("%d %% (HorizontalPodAutoscaler/web-0)", utilization); err == nil && !(strings.Contains(unwrapped, "The floor is "+floor+" replicas, instead of") && strings.Contains(unwrapped, want)) {
+			if want := fmt.Sprintf("%d %% (HorizontalPodAutoscaler/web-0)", utilization); err == nil && !(strings.Contains(unwrapped, " floor "+floor+" wins") && strings.Contains(unwrapped, want)) {
 				err = fmt.Errorf("want %s and %s in\n%s", floor, want, out)
 			}
 			return err

@@ -59,7 +59,7 @@ func TestALiveFloorFollowsTheUsage(t *testing.T) {
 	eventually(t, "a live floor holds", 12*time.Minute, holds)
 	k := r.plugin(t)
 	eventually(t, "the policy and explain tell of it", 3*time.Minute, func() error {
-		out, err := k.run(t, "explain", id.String())
+		out, err := k.run(t, "explain", id.String(), "-o", "wide")
 		if s := r.status(t, "web"); err != nil || !strings.Contains(out, "The real-time floor is ") || !strings.HasPrefix(s.Message, "the real-time floor is ") {
 			return fmt.Errorf("the status is %+v, and explain says (%v):\n%s", s, err, out)
 		}

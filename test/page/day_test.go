@@ -27,7 +27,7 @@ const painted = `(() => {
 const sameFloor = `await fetch('v1/components/%s').then(r => r.json()).then(c => {
 	const text = selector => document.querySelector(selector).textContent;
 	const auto = c.policy.mode === 'Auto';
-	return text('h1') === c.id.component && (auto || c.autoscalerMinReplicas === c.policy.minReplicas) && text('.floor p').startsWith(c.floorWhy.split(/\d\d:/)[0])
+	return text('h1') === c.id.component && (auto || c.autoscalerMinReplicas === c.policy.minReplicas) && Number(text('.sources .wins .num')) === c.autoscalerMinReplicas
 		&& [text('.floor b'), document.querySelector('canvas[data-floor]').dataset.floor, text('.key:has(.c-line-floor:not(.dot)) b'), text('.floor .step:last-child b')]
 			.every(n => Number(n) === (auto ? c.autoscalerMinReplicas : c.floor));
 })`
@@ -66,7 +66,7 @@ func TestOneFloorOverADay(t *testing.T) {
 			p.goTo("#/components/" + path(c))
 			p.until("there is one floor", fmt.Sprintf(sameFloor, path(c)))
 			now := read[wire.Component](w, "v1/components/"+path(c))
-			if now.LiveFloor != nil && now.LiveFloor.Replicas > 0 && strings.Contains(strings.ToLower(now.FloorWhy), strings.ToLower(now.LiveFloor.Message)) {
+			if now.LiveFloor != nil && now.LiveFloor.Replicas > 0 && strings.Contains(now.FloorWhy, "real-time floor") {
 				live[c.Policy.Mode]++
 				shown[c.Policy.Mode] = path(c)
 			}

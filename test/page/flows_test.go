@@ -41,7 +41,7 @@ func (w *world) hasMode(id schemas.ComponentID, want schemas.Mode) {
 func TestSwitchMode(t *testing.T) {
 	w := newWorld(t, setup{})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	name := images.String()
 
 	p.click(switchOf(name), "Auto")
@@ -86,7 +86,7 @@ func TestSwitchMode(t *testing.T) {
 func TestSwitchService(t *testing.T) {
 	w := newWorld(t, setup{})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.click("a", "shop / catalogue")
 	p.until("only the service is listed", `document.querySelectorAll('tr.row').length === 2`)
 	p.click(switchOf("group shop/catalogue"), "Auto")
@@ -105,7 +105,7 @@ func TestSwitchService(t *testing.T) {
 func TestSwitchMeetsAnotherChange(t *testing.T) {
 	w := newWorld(t, setup{})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	name := images.String()
 	p.click(switchOf(name), "Auto")
 	p.sees("Switch " + name + " to Auto?")
@@ -151,7 +151,7 @@ func TestStartRun(t *testing.T) {
 		t.Errorf("the link to Argo leads to %q", address)
 	}
 	p.accessible()
-	p.click("nav a", "Runs")
+	p.click(".subnav a", "Runs")
 	p.until("the list has both", `document.querySelectorAll('.list.runs tbody tr').length === 2`)
 	p.silent()
 }
@@ -159,7 +159,7 @@ func TestStartRun(t *testing.T) {
 func TestComponent(t *testing.T) {
 	w := newWorld(t, setup{})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.click("a", "api")
 	p.until("the charts are drawn", `document.querySelectorAll('.plot canvas').length === 2`)
 	p.settled()
@@ -239,7 +239,7 @@ func TestManyComponents(t *testing.T) {
 	const many = 10_000
 	w := newWorld(t, setup{many: many})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
 	p.sees("10,007 workloads")
 	faults := 11 // and those whose maxReplicas is too low
@@ -264,7 +264,7 @@ func TestManyComponents(t *testing.T) {
 	p.see(desk)
 	p.open(w.url + "#/components?search=part-999")
 	p.sees("Cannot be scaled")
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
 
 	// The search is the first thing that a user does. It is timed from the last key on.
@@ -293,7 +293,7 @@ func TestManyComponents(t *testing.T) {
 	}
 
 	// The end of the list is where the scroll bar ends.
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.until("the list is drawn", row)
 	p.eval(`scrollTo(0, document.documentElement.scrollHeight)`, nil)
 	p.until("the last component is there", `[...document.querySelectorAll('tr.row a')].some(a => a.textContent === 'sender')`)
@@ -335,7 +335,7 @@ func TestManyComponents(t *testing.T) {
 func TestKeyboard(t *testing.T) {
 	w := newWorld(t, setup{})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
 	p.press(kb.Tab)
 	if got := p.focused(); got != "Skip to the content" {
@@ -382,7 +382,7 @@ func TestKeyboard(t *testing.T) {
 		t.Errorf("after Escape the focus is on %q, want the button that opened the dialog", got)
 	}
 
-	p.goTo("#/")
+	p.goTo("#/components")
 	p.eval(`document.querySelector('summary[aria-label=Settings]').focus()`, nil)
 	p.press(kb.Enter)
 	p.until("the settings are open", `document.querySelector('.menu').open`)
@@ -393,7 +393,7 @@ func TestKeyboard(t *testing.T) {
 	if got := p.focused(); got != "Settings" {
 		t.Errorf("after Escape the focus is on %q, want Settings", got)
 	}
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.until("the choice is kept", `document.documentElement.dataset.theme === 'dark'`)
 	p.silent()
 }
@@ -401,7 +401,7 @@ func TestKeyboard(t *testing.T) {
 func TestSettingTheZone(t *testing.T) {
 	w := newWorld(t, setup{})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.until("times are the browser's", `/^15:\d\d EES?T$/.test(document.querySelector('.clock').textContent.trim())`)
 	p.click("summary", "Settings")
 	p.shoot("settings")
@@ -414,7 +414,7 @@ func TestSettingTheZone(t *testing.T) {
 func TestSignIn(t *testing.T) {
 	w := newWorld(t, setup{access: users{}})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.sees("Paste a Kubernetes token.")
 	p.accessible()
 	p.shoot("sign-in")
@@ -453,7 +453,7 @@ func TestSignIn(t *testing.T) {
 func TestStoreDown(t *testing.T) {
 	w := newWorld(t, setup{speed: 2}) // the faster the clock, the more often the page asks
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
 	w.bucket.broken.Store(true)
 	p.sees("has been unreachable since")
@@ -469,7 +469,7 @@ func TestStoreDown(t *testing.T) {
 func TestServerGone(t *testing.T) {
 	w := newWorld(t, setup{})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
 	w.gate.set(gone)
 	p.sees("The API does not answer.")
@@ -486,7 +486,7 @@ func TestServerGone(t *testing.T) {
 func TestBelowAPrefix(t *testing.T) {
 	w := newWorld(t, setup{base: "/tools/self-scaling"})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.click("a", "api")
 	p.until("the charts are drawn", `document.querySelectorAll('.plot canvas').length === 2`)
 	p.settled()
@@ -502,7 +502,7 @@ func TestBelowAPrefix(t *testing.T) {
 func TestDemonstration(t *testing.T) {
 	w := newWorld(t, setup{speed: 300})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.sees("a simulated cluster")
 	const clock = `document.querySelector('.clock').textContent`
 	var before, after string
@@ -632,7 +632,7 @@ func TestStory(t *testing.T) {
 				b["days"] = []wire.BalanceDay{{Day: dawn.AddDate(0, 0, -1), Auto: tt.auto, Shadow: tt.shadow}, {Day: dawn, Until: &noon, Auto: tt.auto, Shadow: tt.shadow}}
 			})
 			p := newTab(t, desk)
-			p.open(w.url)
+			p.open(w.url + "#/components")
 			for _, text := range tt.says {
 				p.sees(text)
 			}
@@ -709,7 +709,7 @@ func TestOpenedDecision(t *testing.T) {
 func TestSizeAndSpeed(t *testing.T) {
 	w := newWorld(t, setup{})
 	p := newTab(t, desk)
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.until("the list is drawn", `document.querySelector('tr.row a')`)
 	p.settled()
 	var load struct {
@@ -726,7 +726,7 @@ func TestSizeAndSpeed(t *testing.T) {
 	t.Logf("%d files, %d bytes, %d sent; first painted after %.0f ms", load.Files, load.Plain, load.Sent, load.First)
 
 	for range 5 {
-		p.do(navigate("about:blank"), navigate(w.url))
+		p.do(navigate("about:blank"), navigate(w.url+"#/components"))
 		p.until("the list is drawn", `document.querySelector('.list.components button[aria-pressed=true]')`)
 		p.until("it has said so", `performance.getEntriesByName('usable')[0]`)
 		var usable float64

@@ -53,7 +53,7 @@ subjects: [{kind: Group, name: shop-team}]
 	p := newTab(t, desk)
 	must(chromedp.Call(p.ctx, security.SetIgnoreCertificateErrors, security.SetIgnoreCertificateErrorsParams{Ignore: true})) // that of the provider
 	const button = "Sign in with your cluster account"
-	p.open(w.url)
+	p.open(w.url + "#/components")
 	p.sees(button)
 	jane := member("shop-team")
 	for range 200 { // so many that the browser has to collect the session in several cookies

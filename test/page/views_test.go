@@ -17,7 +17,9 @@ import (
 
 // views are the page's views with what says that one is there.
 var views = []struct{ name, hash, ready string }{
-	{"components", "#/", `document.querySelectorAll('.list.components tr.row a').length >= 14 && (innerWidth < 1080 || document.querySelector('.spark path')) && (innerWidth > 760 || document.querySelector('.spark-place').offsetHeight) && document.querySelector('.story section')`},
+	{"status", "#/", `document.querySelector('.health .badge') && document.querySelector('.namespaces .total') && document.body.innerText.includes('The pods have no CPU request')`},
+	{"namespace", "#/components?namespace=payments", `document.querySelectorAll('tr.row').length === 2 && document.body.innerText.includes('workloads of the namespace payments')`},
+	{"components", "#/components", `document.querySelectorAll('.list.components tr.row a').length >= 14 && (innerWidth < 1080 || document.querySelector('.spark path')) && (innerWidth > 760 || document.querySelector('.spark-place').offsetHeight) && document.querySelector('.story section')`},
 	{"ready-for-auto", "#/components?show=promotion", `document.querySelectorAll('.fault').length === 3 && /Yes\. In the 7 days[^]*No\. Floors would not[^]*Unknown\./.test(document.body.innerText)`},
 	{"attention", "#/components?show=attention", `document.body.innerText.includes('What is wrong') && document.body.innerText.includes('no CPU request')`},
 	{"group", "#/components?service=shop/catalogue&sort=saved", `document.querySelector('.service-line .modes') && document.querySelectorAll('tr.row').length === 2`},
@@ -101,7 +103,8 @@ func TestStates(t *testing.T) {
 		hash  string
 		says  []string
 	}{
-		{"no components", setup{empty: true}, nil, "#/", []string{"No workloads yet", "it starts in mode Shadow"}},
+		{"no components", setup{empty: true}, nil, "#/components", []string{"No workloads yet", "it starts in mode Shadow"}},
+		{"nothing to sum up", setup{empty: true}, nil, "#/", []string{"No workload was found"}},
 		{"no decisions", setup{empty: true}, nil, "#/decisions", []string{"No decisions"}},
 		{"no runs", setup{empty: true}, nil, "#/runs", []string{"No runs yet"}},
 		{"nothing to compare", setup{empty: true}, nil, "#/accuracy", []string{"Nothing to compare yet", "No training yet"}},
@@ -109,7 +112,7 @@ func TestStates(t *testing.T) {
 		{"no such run", setup{}, nil, "#/runs/nothing", []string{"There is no run nothing", "Go to the list of runs"}},
 		{"a component without requests", setup{}, nil, "#/components/shop/mail/sender", []string{"No CPU request", "Set resources.requests on the containers."}},
 		{"a component that is off", setup{}, nil, "#/components/payments/ledger/reader", []string{"The mode is Off"}},
-		{"the server fails", setup{}, fails("/v1/components", 500, "samples head 12: manifest must have 3 files, but has 2"), "#/",
+		{"the server fails", setup{}, fails("/v1/components", 500, "samples head 12: manifest must have 3 files, but has 2"), "#/components",
 			[]string{"The workloads could not be loaded", "manifest must have 3 files, but has 2", "Try again"}},
 		{"no forecast", setup{}, fails("/v1/forecasts", 404, "there is none"), "#/components/shop/checkout/api", []string{"There is no forecast of CPU yet."}},
 		{"accuracy as it came", setup{}, realised, "#/accuracy", []string{"with the usage that was then measured", "50 % less error than the baseline", "of 1 series", "series, Thu 21 Oct"}},

@@ -17,13 +17,19 @@ import {Event, Events} from './views/events.js';
 import {Run, Runs} from './views/runs.js';
 import {Accuracy} from './views/accuracy.js';
 import {Savings} from './views/savings.js';
+import {Status} from './views/status.js';
 import {SignIn, SignOut} from './views/signin.js';
 
-const tabs = [['components', 'Workloads'], ['events', 'Events'], ['savings', 'Savings'], ['decisions', 'Decisions'], ['runs', 'Runs'], ['accuracy', 'Accuracy']];
+const tabs = [['', 'Status'], ['components', 'Workloads'], ['events', 'Events'], ['savings', 'Savings'], ['decisions', 'Diagnostics']];
 
-function route() {
+// diagnostics are the views behind the last tab.
+const diagnostics = [['decisions', 'Decisions'], ['runs', 'Runs'], ['accuracy', 'Accuracy']];
+const isDiagnostic = tab => diagnostics.some(([id]) => id === tab);
+
+function route(status) {
   const {segments: [view = '', ...rest]} = address.read();
-  if (view === '' || (view === 'components' && rest.length === 0)) return {tab: 'components', view: html`<${Components} />`};
+  if (view === '') return {tab: view, view: html`<${Status} hasEvents=${status?.scalingEvents} />`};
+  if (view === 'components' && rest.length === 0) return {tab: 'components', view: html`<${Components} />`};
   if (view === 'components' && rest.length === 3) return {tab: view, view: html`<${Component} key=${rest.join('/')} id=${model.parse(rest)} />`};
   if (view === 'events' && rest.length === 0) return {tab: view, view: html`<${Events} />`};
   if (view === 'events' && rest.length === 2) return {tab: view, view: html`<${Event} key=${rest.join('/')} namespace=${rest[0]} name=${rest[1]} />`};
@@ -32,7 +38,7 @@ function route() {
   if (view === 'runs' && rest.length === 0) return {tab: view, view: html`<${Runs} />`};
   if (view === 'runs' && rest.length === 1) return {tab: view, view: html`<${Run} key=${rest[0]} id=${rest[0]} />`};
   if (view === 'accuracy' && rest.length === 0) return {tab: view, view: html`<${Accuracy} />`};
-  return {tab: '', view: html`<${Missing} title="This page does not exist" />`};
+  return {tab: null, view: html`<${Missing} title="This page does not exist" />`};
 }
 
 function App() {
@@ -56,7 +62,7 @@ function App() {
     setStatus(body);
     return body;
   }, {every: pace()});
-  const {tab, view} = route();
+  const {tab, view} = route(status.data);
   const denied = status.error?.status === 401;
   return html`
     <a class="skip" href="#main" onClick=${e => { e.preventDefault(); document.querySelector('main').focus(); }}>Skip to the content</a>
@@ -65,15 +71,15 @@ function App() {
     <${Banners} status=${status} />
     ${status.data?.simulated && html`<${Simulation} status=${status.data} changed=${status.refresh} />`}
     <main tabindex="-1" id="main">${denied ? html`<${SignIn} retry=${status.refresh} login=${status.error.login} again=${status.data?.signedIn} />`
-      : status.loading ? html`<${Loading} rows=${8} />` : view}</main>
+      : status.loading ? html`<${Loading} rows=${8} />` : html`${isDiagnostic(tab) && html`<${Diagnostics} tab=${tab} status=${status.data} />`}${view}`}</main>
     <footer><span>self-scaling ${status.data?.version ?? ''}</span><a href=${client.link('api-export')}>REST API (OpenAPI)</a></footer>
     <${Toasts} />`;
 }
 
 function Header({tab, status, changed}) {
   return html`<header class="top">
-    <a class="brand" href="#/components"><${Mark} /><span>self-scaling</span></a>
-    <nav aria-label="Main">${tabs.filter(([id]) => (id !== 'runs' || !status?.namespaces) && (id !== 'events' || status?.scalingEvents)).map(([id, name]) => html`<a key=${id} href=${`#/${id}`} aria-current=${tab === id ? 'page' : undefined}>${name}</a>`)}</nav>
+    <a class="brand" href="#/"><${Mark} /><span>self-scaling</span></a>
+    <nav aria-label="Main">${tabs.filter(([id]) => id !== 'events' || status?.scalingEvents).map(([id, name]) => html`<a key=${id} href=${`#/${id}`} aria-current=${tab === id || (isDiagnostic(id) && isDiagnostic(tab)) ? 'page' : undefined}>${name}</a>`)}</nav>
     <div class="status">
       ${status?.namespaces && html`<${Badge} title=${`Your RBAC permissions cover only these namespaces: ${status.namespaces.join(', ')}`}>${format.count(status.namespaces.length, 'namespace')}<//>`}
       ${status && !status.write && !status.writeNamespaces && html`<${Badge} title="Your RBAC permissions let you read, but not change anything.">Read only<//>`}
@@ -83,6 +89,12 @@ function Header({tab, status, changed}) {
       <${Settings} status=${status} />
     </div>
   </header>`;
+}
+
+// Diagnostics leads to the other diagnostic views. Runs are about all namespaces.
+function Diagnostics({tab, status}) {
+  return html`<nav class="subnav" aria-label="Diagnostics">${diagnostics.filter(([id]) => id !== 'runs' || !status?.namespaces)
+    .map(([id, name]) => html`<a key=${id} href=${`#/${id}`} aria-current=${tab === id ? 'page' : undefined}>${name}</a>`)}</nav>`;
 }
 
 const Mark = () => html`<svg class="mark" viewBox="0 0 32 32" width="24" height="24" aria-hidden="true"><rect width="32" height="32" rx="7" class="mark-ground" /><path d="M5 24h6v-5h6v-7h10" class="mark-steps" /><path d="M5 17c5 0 6-9 12-9" class="mark-curve" /></svg>`;

@@ -19,7 +19,7 @@ export const parse = ([namespace, service, component]) => ({namespace: namespace
 // lies above the operator's own number now; would, that it would in Auto.
 export function component(raw) {
   const decision = raw.decision ?? null;
-  const floor = raw.floor ?? raw.autoscalerMinReplicas ?? raw.policy.minReplicas;
+  const floor = (raw.scalingEvent ? raw.autoscalerMinReplicas : raw.floor) ?? raw.autoscalerMinReplicas ?? raw.policy.minReplicas;
   const above = decision !== null && floor > raw.policy.minReplicas;
   const applied = decision?.applied && raw.policy.mode === 'Auto';
   return {

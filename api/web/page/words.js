@@ -35,8 +35,15 @@ const reasons = {
   PluginError: {title: 'Plugin failed', look: 'bad', text: 'A plugin failed while the floor was computed. Your own minReplicas applies. The message of the decision has the error.'},
 };
 
+// troubles are the causes for attention that are not the reason of a decision.
+const troubles = {
+  FloorNotWritten: {title: 'Floor not written', look: 'warn', text: 'The floor is not on the autoscaler.'},
+  MaxReplicasTooLow: {title: 'maxReplicas too low', look: 'warn', text: 'The forecast of the next day needs more pods than maxReplicas allows.'},
+  BudgetLimited: {title: 'Limited by budget', look: 'warn', text: 'The budget has limited the floors.'},
+};
+
 export function reason(code) {
-  return reasons[code] ?? {title: code ? code.replace(/([a-z])([A-Z])/g, '$1 $2') : 'No decision yet', look: 'quiet', text: ''};
+  return reasons[code] ?? troubles[code] ?? {title: code ? code.replace(/([a-z])([A-Z])/g, '$1 $2') : 'No decision yet', look: 'quiet', text: ''};
 }
 
 // shortage warns that maxReplicas will be too low, or is empty.
@@ -52,7 +59,7 @@ export const overBudget = c => (c.mode !== 'Off' && c.decision?.budget?.message)
 export const budget = p => p.budget || 50;
 
 // fault says why a component needs attention.
-export const fault = c => c.hindrance || (c.policyError ? `The ScalingPolicy is not valid: ${c.policyError}` : shortage(c, 'utc') || overBudget(c) || reason(c.decision?.reason).text);
+export const fault = c => c.hindrance || (c.attention === 'FloorNotWritten' && 'The floor is not on the autoscaler: a write was refused, or something has reset it.') || (c.policyError ? `The ScalingPolicy is not valid: ${c.policyError}` : shortage(c, 'utc') || overBudget(c) || reason(c.decision?.reason).text);
 
 export const reasonCodes = Object.keys(reasons);
 
@@ -90,16 +97,24 @@ export function planned(d) {
 export function floor(c, zone) {
   const without = c.paused ? 'This workload is paused, so your autoscaler works alone.'
     : c.mode === 'Off' ? 'The mode is Off, so self-scaling computes no floors and your autoscaler works alone.' : 'No floor has been computed yet. The next run computes one.';
-  const why = c.floorWhy?.replace(/(\d\d:\d\d) UTC/g, (_, time) => clock(instant(`${c.decision.time.slice(0, 10)}T${time}:00Z`), zone));
-  const fault = c.floorWhy && ['NoRequests', 'NoAutoscaler'].includes(c.decision.reason) ? reason(c.decision.reason).text : null;
-  return {kind: 'present', title: c.mode === 'Shadow' ? 'Floor would be' : 'Floor now', replicas: c.floor, text: fault ?? why ?? without};
+  return {kind: 'present', title: c.mode === 'Shadow' && !c.scalingEvent ? 'Floor would be' : 'Floor now', replicas: c.floor, text: remedy(c) || inZone(c.floorWhy ?? without, c, zone)};
 }
+
+// remedy says what a workload lacks to get any floor, or is empty.
+export const remedy = c => (c.floorWhy && ['NoRequests', 'NoAutoscaler'].includes(c.decision.reason) ? reason(c.decision.reason).text : '');
+
+// inZone writes the times of a sentence of the server in the reader's time zone. One without a date is of the day of the newest decision.
+export const inZone = (text, c, zone) => text.replace(/(?:(\d{4}-\d\d-\d\d) )?(\d\d:\d\d) UTC/g, (whole, date, time) => {
+  const at = instant(`${date ?? c.decision?.time.slice(0, 10)}T${time}:00Z`);
+  if (!at) return whole;
+  return date ? dayAndClock(at, zone) : clock(at, zone);
+});
 
 const floorField = c => (c.autoscaler.startsWith('ScaledObject/') ? 'minReplicaCount' : 'minReplicas');
 
 // holder says where the floor of a component is.
 export function holder(c) {
-  if (c.mode === 'Shadow') return 'The mode is Shadow, so this floor is only shown. Your autoscaler keeps its own minReplicas.';
+  if (c.mode === 'Shadow' && !c.scalingEvent) return 'Your autoscaler keeps its own minReplicas until you switch to Auto.';
   return c.autoscaler ? `The floor is the ${floorField(c)} that ${autoscaler(c.autoscaler)} has now. It can still scale above that.` : 'This workload has no autoscaler.';
 }
 
@@ -145,11 +160,13 @@ export function explain(d, zone, mode, live) {
   demands.forEach((x, i) => { if (most < 0 || x.replicas > demands[most].replicas) most = i; });
   demands.forEach((x, i) => {
     const usage = quantity(x.resource, x.usage);
+    const expected = expectation(x.level, quantity(x.resource, x.forecast ?? x.usage));
+    const covered = `${part(x, d, at)}${x.forecast ? ` This floor covers ${usage} of that.` : ''}`;
     if (x.resource === 'custom') {
       const each = quantity(x.resource, x.request);
       steps.push({
         kind: 'demand', resource: x.resource, decisive: i === most, title: `${x.metric}, ${statistic[x.statistic] ?? x.statistic}`,
-        text: `The forecast is highest around ${at(x.bucket)}, when the metric ${expectation(x.level, usage)}.${part(x, d, at)} Each pod should handle ${each}.`,
+        text: `The forecast is highest around ${at(x.bucket)}, when the metric ${expected}.${covered} Each pod should handle ${each}.`,
         sum: `${usage} / ${each}, rounded up`, replicas: x.replicas,
       });
       return;
@@ -161,7 +178,7 @@ export function explain(d, zone, mode, live) {
     steps.push({
       kind: 'demand', resource: x.resource, decisive: i === most,
       title: `${capital(resourceName(x.resource))}, ${statistic[x.statistic] ?? x.statistic} usage`,
-      text: `The forecast is highest around ${at(x.bucket)}, when usage ${expectation(x.level, usage)}.${part(x, d, at)} Each pod requests ${quantity(x.resource, x.request)}, and ${share}.`,
+      text: `The forecast is highest around ${at(x.bucket)}, when usage ${expected}.${covered} Each pod requests ${quantity(x.resource, x.request)}, and ${share}.`,
       sum, replicas: x.replicas,
     });
   });
@@ -193,7 +210,7 @@ export function explain(d, zone, mode, live) {
 function liveStep(terms, live, own) {
   let text = `Each minute, the controller also computes a floor of up to ${count(terms.maxReplicas, 'replica')} from the latest usage. The higher of the two floors applies.`
     + ` It adds each pod that lowers the risk of a bad minute by at least 1 in ${Math.round(terms.price).toLocaleString('en')}.`;
-  if (live?.replicas) text += ` It is ${live.replicas} now: ${live.message}.`;
+  if (live?.replicas) text += ` It is ${live.replicas} now. When it was set, ${live.message}.`;
   else if (live && terms.maxReplicas <= own) text += ' There is none now: it may not rise above your own minReplicas.';
   else if (live) text += ` There is none now: ${live.message ?? 'the latest usage needs no more than your own minReplicas'}.`;
   return {kind: 'live', title: 'Real-time floor', text, replicas: live?.replicas || undefined};

@@ -1,9 +1,11 @@
 {{- $runbook := printf "%s/blob/v%s/docs/alerts.md" .Chart.Home .Chart.AppVersion -}}
+{{- $turn := `selfscaling_controller_last_turn_timestamp_seconds{task="guard"}` -}}
 groups:
   - name: self-scaling
     rules:
       - alert: SelfScalingControllerStalled
-        expr: time() - max(selfscaling_controller_last_turn_timestamp_seconds{task="guard"}) > 600 or absent(selfscaling_controller_last_turn_timestamp_seconds{task="guard"})
+        {{- /* Among several clusters, the series of a dead one only ends, so its last day counts. */}}
+        expr: time() - max({{ if .Values.metrics.clusterLabel }}max_over_time({{ $turn }}[1d]){{ else }}{{ $turn }}{{ end }}) > 600 or absent({{ $turn }})
         for: 5m
         labels: {severity: critical}
         annotations:

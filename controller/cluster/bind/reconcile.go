@@ -16,7 +16,7 @@ import (
 func componentOf(a *cluster.Autoscaler) (schemas.ComponentID, error) {
 	id, err := schemas.ParseComponentID(a.Object.GetAnnotations()[cluster.AnnotationComponent])
 	if err == nil && id.Namespace != a.Object.GetNamespace() {
-		err = schemas.Errorf(schemas.CodeInvalidData, "%s in namespace %s names the component %s of another namespace", a, a.Object.GetNamespace(), id)
+		err = schemas.Errorf(schemas.CodeInvalidData, "%s in namespace %s names the workload %s of another namespace", a, a.Object.GetNamespace(), id)
 	}
 	if err != nil {
 		return schemas.ComponentID{}, err

@@ -26,7 +26,7 @@ func (e *examination) floors(ctx context.Context) Finding {
 		return e.leftOver(ctx, check, &own)
 	}
 	if paused, _ := own.AllPaused(ctx); paused { // who may not read that still gets the rest
-		return Finding{check, Warning, "all services are paused", "selfscale resume --all"}
+		return Finding{check, Warning, "all groups are paused", "selfscale resume --all"}
 	}
 	policies := schema.GroupResource{Group: admission.Configurations.Group, Resource: "mutatingadmissionpolicies"}
 	for _, resource := range []schema.GroupVersionResource{policies.WithVersion("v1"), policies.WithVersion("v1beta1"), admission.Configurations} {

@@ -305,9 +305,9 @@ func (e *examination) policies(ctx context.Context) Finding {
 		}
 		count[mode]++
 	}
-	f := Finding{check, OK, fmt.Sprintf("%d services: %d in mode Auto, %d in Shadow, %d Off", len(all), count[schemas.Auto], count[schemas.Shadow], count[schemas.Off]), ""}
+	f := Finding{check, OK, fmt.Sprintf("%d groups: %d in mode Auto, %d in Shadow, %d Off", len(all), count[schemas.Auto], count[schemas.Shadow], count[schemas.Off]), ""}
 	if len(all) > 0 && count[schemas.Auto] == 0 {
-		f.Remedy = "nothing is scaled before a service is switched to Auto: selfscale manage SERVICE --mode Auto"
+		f.Remedy = "nothing is scaled before a group is switched to Auto: selfscale manage GROUP --mode Auto"
 	}
 	return f
 }
@@ -572,7 +572,7 @@ func (e *examination) components(ctx context.Context) Finding {
 		return unasked(check, err)
 	}
 	if len(all) == 0 {
-		return Finding{check, Warning, "no workload has an autoscaler, or labels that name a service and a component", "create a HorizontalPodAutoscaler for each workload to scale; or label the pods, as with app.kubernetes.io/part-of and app.kubernetes.io/name"}
+		return Finding{check, Warning, "no workload has an autoscaler, or labels that give it a group and a name", "create a HorizontalPodAutoscaler for each workload to scale; or label the pods, as with app.kubernetes.io/part-of and app.kubernetes.io/name"}
 	}
 	var troubles []string
 	for _, c := range all {

@@ -276,7 +276,7 @@ func (s *Source) Samples(ctx context.Context, from, to time.Time, step time.Dura
 	if err := s.Check(ctx, to); err != nil {
 		return err
 	}
-	return schemas.Errorf(schemas.CodeInvalidConfig, "Prometheus at %s has no usage of any component, such as pod %s/%s: it must scrape the cluster that the pod runs in", s.url, pod.Namespace, pod.Name)
+	return schemas.Errorf(schemas.CodeInvalidConfig, "Prometheus at %s has no usage of any workload, such as pod %s/%s: it must scrape the cluster that the pod runs in", s.url, pod.Namespace, pod.Name)
 }
 
 // recent is the largest age of the end of a period for which usage must be known.

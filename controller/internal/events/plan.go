@@ -301,6 +301,9 @@ func (f *fleet) remedyQuotas(status *schemas.EventStatus, promised map[schemas.C
 		return
 	}
 	quotas, commands := f.Quotas(floors), map[string]string{}
+	if quotas == nil {
+		return
+	}
 	for namespace, ids := range short {
 		commands[namespace] = quotas.Remedy(ids)
 	}

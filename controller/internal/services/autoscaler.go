@@ -9,6 +9,7 @@ import (
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/controller/cluster"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -43,6 +44,8 @@ func describeFloor(c *wire.Component, a *cluster.Autoscaler) {
 		least = a.Bounds().Min // the default
 	}
 	c.ScalingEvent = a.Event()
+	event := floor.ParseEvent(a.Object.GetAnnotations()[cluster.AnnotationEventFloor])
+	c.Recorded = &wire.RecordedFloors{Own: a.Bounds().Min, Decided: a.Decided(), Event: event.Replicas, EventName: event.Name, EventUntil: event.Until}
 	if c.AutoscalerMin = &least; c.Policy.Mode != schemas.Shadow {
 		c.LiveFloor = (*wire.LiveFloor)(a.LiveFloor())
 	}

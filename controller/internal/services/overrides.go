@@ -37,9 +37,9 @@ func (s *Services) Overrides(ctx context.Context) (wire.Overrides, error) {
 	} else if err != nil {
 		return out, err
 	}
-	set := s.set.Load()
+	unlisted := s.Unlisted()
 	for _, name := range s.options.Scope.Namespaces {
-		if set.Unread(name) != nil || slices.Contains(out.Unread, name) {
+		if slices.Contains(unlisted, name) || slices.Contains(out.Unread, name) {
 			out.Unlisted = append(out.Unlisted, name)
 		}
 	}
@@ -50,4 +50,10 @@ func (s *Services) Overrides(ctx context.Context) (wire.Overrides, error) {
 	s.overrides.last = out
 	s.overrides.listed = s.options.Clock.Now()
 	return out, nil
+}
+
+// Unlisted returns the watched namespaces whose workloads could not be read at the last look.
+func (s *Services) Unlisted() []string {
+	set := s.set.Load()
+	return slices.DeleteFunc(slices.Clone(s.options.Scope.Namespaces), func(name string) bool { return set.Unread(name) == nil })
 }

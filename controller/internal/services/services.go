@@ -276,7 +276,7 @@ func policyIn(set *workloads.Set, key cluster.ServiceKey) (api.ServicePolicy, er
 		return api.ServicePolicy{}, err
 	}
 	if len(componentsOf(set, key)) == 0 {
-		return api.ServicePolicy{}, schemas.Errorf(schemas.CodeNotFound, "service %q: there is none in namespace %q", key.Service, key.Namespace)
+		return api.ServicePolicy{}, schemas.Errorf(schemas.CodeNotFound, "group %q: there is none in namespace %q", key.Service, key.Namespace)
 	}
 	return none(key), nil
 }
@@ -302,7 +302,7 @@ func (s *Services) Replace(ctx context.Context, wanted []api.ServicePolicy) erro
 			from = &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: cluster.PolicyName(key.Service) + s.client.PolicySuffix}}
 		}
 		if from.ResourceVersion != w.Version {
-			return schemas.Errorf(schemas.CodeConflict, "policy of service %s has changed", w.Service)
+			return schemas.Errorf(schemas.CodeConflict, "policy of group %s has changed", w.Service)
 		}
 		spec := v1alpha1.ScalingPolicySpec{Service: w.Service, Settings: w.Settings, Components: policyspec.List(w.Components, from.Spec.Components)}
 		if err := holds(key, spec, set); err != nil {

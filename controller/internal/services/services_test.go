@@ -85,7 +85,8 @@ func TestComponentsAreThoseOfTheCluster(t *testing.T) {
 		ID: wire.ComponentID{Namespace: "prod", Service: "pay", Component: "api"}, Policy: wire.NewPolicy(&policy),
 		Target:     &wire.Target{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "api", Scalable: true},
 		Autoscaler: "HorizontalPodAutoscaler/api", AutoscalerMin: ptr(int32(2)), AutoscalerAt: time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), CurrentReplicas: ptr(int32(3)), Requests: map[string]float64{"cpu": 0.25},
-		Labels: map[string]string{}, Sources: map[string]string{"minReplicas": "HorizontalPodAutoscaler/api", "maxReplicas": "HorizontalPodAutoscaler/api"},
+		Recorded: &wire.RecordedFloors{Own: 2},
+		Labels:   map[string]string{}, Sources: map[string]string{"minReplicas": "HorizontalPodAutoscaler/api", "maxReplicas": "HorizontalPodAutoscaler/api"},
 	}
 	if len(got) != 2 {
 		t.Fatalf("there are %d components, want 2: %+v", len(got), got)

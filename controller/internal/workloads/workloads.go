@@ -91,7 +91,7 @@ func (p *Policies) checkProfile(w *Workload) error {
 	if own := p.Effective[GroupOf(w.ID)]; own != nil && own.Profile(w.ID.Component) != "" {
 		source = v1alpha1.Kind + " " + own.Namespace + "/" + own.Name
 	}
-	return schemas.Errorf(schemas.CodeInvalidConfig, "%s: component %s: profile must be one of %s, but is %q", source, w.ID.Component, strings.Join(p.profiles, ", "), w.Profile)
+	return schemas.Errorf(schemas.CodeInvalidConfig, "%s: workload %s: profile must be one of %s, but is %q", source, w.ID.Component, strings.Join(p.profiles, ", "), w.Profile)
 }
 
 // Set has the workloads of a cluster at one time.

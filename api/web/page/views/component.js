@@ -8,15 +8,15 @@ import * as format from '../format.js';
 import * as model from '../model.js';
 import * as words from '../words.js';
 import {useNow, useQuery, useStill} from '../data.js';
-import {Explanation, ReasonBadge} from '../explain.js';
 import {ModeSwitch} from '../modes.js';
 import {Pause} from '../pause.js';
 import {settings} from '../policy.js';
 import {useSettings} from '../settings.js';
 import {Ago, Empty, Fact, Heading, Loaded, Missing} from '../ui.js';
-import {Charts, ranges} from './course.js';
+import {Charts, ranges, useHistory} from './course.js';
 import {DecisionTable} from './decisions.js';
 import {Edit} from './edit.js';
+import {EarlierFloors, Floor} from './floors.js';
 
 export function Component({id}) {
   const path = model.path(id);
@@ -24,6 +24,7 @@ export function Component({id}) {
   const [chosen, choose] = address.useChosen({range: '24', resource: '', why: '', edit: ''});
   const range = ranges.some(r => String(r.value) === chosen.range) ? Number(chosen.range) : 24;
   const query = useQuery(`component ${path}`, async signal => model.component((await client.get(`components/${path}`, {signal})).body));
+  const history = useHistory(path, range);
   const limit = 96;
   const gone = query.error?.status === 404;
   const decisions = useQuery(gone ? null : `decisions ${path} ${limit}`, (signal, previous) => client.list('decisions', {...id, namespace: id.namespace || '-', summary: true, limit, pages: 1}, {signal, previous}), {hold: true});
@@ -51,7 +52,7 @@ export function Component({id}) {
       ${c.decision?.advice && html`<p class="note">${c.decision.advice}
         ${words.acceptable(c) && html` <button type="button" class="bare" onClick=${() => choose({edit: 'tuning'})}>Let self-scaling tune this HPA</button>`}</p>`}
       ${chosen.edit && html`<${Edit} c=${c} tune=${chosen.edit === 'tuning' && words.acceptable(c)} changed=${refresh} close=${() => choose({edit: ''})} />`}`}<//>
-    <${Charts} id=${id} c=${c} range=${range} setRange=${r => choose({range: String(r)})} resource=${chosen.resource || (c?.decision?.demands?.some(x => x.resource === 'custom') ? 'custom' : 'cpu')} setResource=${r => choose({resource: r})} />
+    <${Charts} id=${id} history=${history} c=${c} range=${range} setRange=${r => choose({range: String(r)})} resource=${chosen.resource || (c?.decision?.demands?.some(x => x.resource === 'custom') ? 'custom' : 'cpu')} setResource=${r => choose({resource: r})} />
     <div class="columns">
       <section class="card" aria-labelledby="about">
         <h2 id="about">About this workload</h2>
@@ -59,26 +60,17 @@ export function Component({id}) {
           ${c.decision?.replay && html`<p class="note">${c.decision.replay}</p>`}`}<//>
       </section>
       <section class="card" aria-labelledby="earlier">
-        <h2 id="earlier">Earlier decisions</h2>
+        <h2 id="earlier">Earlier floors</h2>
+        <${Loaded} query=${history} what="The history" rows=${5}>${h => html`<${EarlierFloors} history=${h} shadow=${c?.mode === 'Shadow'} />`}<//>
+        <details class="as-table" open=${chosen.why !== '' || undefined}><summary>Show the decisions behind the forecast-based floors</summary>
         <${Loaded} query=${decisions} what="The decisions" rows=${5}>${({items}) => {
           const before = items.filter(d => d.time !== c?.decision?.time);
           return before.length > 0
             ? html`<${Earlier} items=${before} open=${chosen.why} setOpen=${k => choose({why: k})} />`
             : html`<${Empty} title="No earlier decisions" />`;
-        }}<//>
+        }}<//></details>
       </section>
     </div>`;
-}
-
-// Floor is the one number that counts, and why. The steps behind it open on request.
-function Floor({c}) {
-  const floor = words.floor(c, useSettings().zone);
-  return html`<section class="card floor" aria-labelledby="floor">
-    <div><h2 id="floor">${floor.title}</h2><b class="num">${floor.replicas}</b> <span class="unknown">${floor.replicas === 1 ? 'replica' : 'replicas'}</span></div>
-    <div><p>${floor.text} ${c.decision && c.mode !== 'Off' && words.reason(c.decision.reason).look !== 'good' && html`<${ReasonBadge} code=${c.decision.reason} />`}</p>
-      <p class="sub">${words.holder(c)}</p>
-      ${c.decision && html`<details class="as-table"><summary>Show how it was computed</summary><${Explanation} decision=${c.decision} c=${c} /></details>`}</div>
-  </section>`;
 }
 
 // few is how many earlier decisions are shown before the reader asks for all.

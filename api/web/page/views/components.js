@@ -27,7 +27,7 @@ const shows = [
 
 const sorts = [['name', 'Name'], ['rise', 'Largest increase ahead'], ['error', 'Largest forecast error'], ['saved', 'Most replica-hours saved']];
 
-const usual = {search: '', show: 'all', sort: 'name', service: ''};
+const usual = {search: '', show: 'all', sort: 'name', service: '', namespace: ''};
 
 // pause is how long the reader must stop typing before the server is asked, in
 // milliseconds.
@@ -42,12 +42,12 @@ export function Components() {
     return () => clearTimeout(timer);
   }, [chosen.search]);
   const {show} = chosen;
-  const [namespace, service] = chosen.service.split('/');
+  const [namespace, service] = chosen.service ? chosen.service.split('/') : [chosen.namespace];
   const rows = useRows({
     search: search.trim(), sort: chosen.sort, namespace, service,
     mode: ['Auto', 'Shadow', 'Off'].includes(show) ? show : show === 'promotion' ? 'Shadow' : '', state: ['raised', 'attention'].includes(show) ? show : '',
   });
-  const narrowed = search.trim() !== '' || show !== 'all' || chosen.service !== '';
+  const narrowed = search.trim() !== '' || show !== 'all' || namespace !== '';
   const none = rows.total === 0 && !narrowed;
   return html`
     <${Heading} actions=${!none && html`<${Counts} total=${rows.total} by=${overview?.components} narrowed=${narrowed} />`}>Workloads<//>
@@ -58,6 +58,7 @@ export function Components() {
       <${Choice} label="Show" options=${shows} value=${show} onChoose=${v => choose({show: v})} small />
       <label class="sort">Sort by <select value=${chosen.sort} onChange=${e => choose({sort: e.currentTarget.value})}>${sorts.map(([value, name]) => html`<option key=${value} value=${value}>${name}</option>`)}</select></label>
     </div>`}
+    ${chosen.namespace && html`<p class="note">These are the workloads of the namespace <b>${chosen.namespace}</b>. <button type="button" class="bare" onClick=${() => choose({namespace: ''})}>Show all namespaces</button></p>`}
     ${chosen.service && html`<${Service} name=${chosen.service} id=${{namespace: namespace === '-' ? '' : namespace, service}} rows=${rows} leave=${() => choose({service: ''})} />`}
     <${Outdated} error=${rows.total === undefined ? null : rows.error} />
     ${rows.total === undefined ? (rows.error ? html`<${Failure} error=${rows.error} retry=${rows.refresh} what="The workloads" />` : html`<${Loading} rows=${8} label="Loading the workloads" />`)
@@ -175,7 +176,7 @@ function List({rows, sort, remark}) {
   return html`<div class="card flush"><table class=${`list components ${remark ? 'faults' : ''}`} aria-rowcount=${total + 1}>
     <thead><tr>
       <th scope="col">Workload</th><th scope="col">Mode</th>${remark ? html`<th scope="col" colspan="4">${remark.title}</th>` : html`<th scope="col" title="The CPU usage of the last 24 hours, and the forecast for the next 6">CPU and forecast</th><th scope="col">Replicas now</th>
-      <th scope="col">${extras[sort].title}</th><th scope="col">Last decision</th>`}
+      <th scope="col">${extras[sort].title}</th><th scope="col">Reason</th>`}
     </tr></thead>
     <tbody ref=${body}>
       ${from > 0 && html`<tr class="space" key="above" aria-hidden="true" style=${{height: `${from * height}px`}}><td colspan="6" /></tr>`}
@@ -213,8 +214,8 @@ function Row({c, place, sort, remark, changed}) {
     <td data-label="CPU and forecast"><${Usage} c=${c} /></td>
     <td data-label="Replicas now"><${Replicas} c=${c} /></td>
     <td data-label=${extras[sort].title}>${extras[sort].of(c)}</td>
-    <td data-label="Last decision">${c.hindrance ? html`<${Badge} look="warn" title=${c.hindrance}>Cannot be scaled<//>`
-      : d ? html`<${ReasonBadge} code=${d.reason} />` : html`<span class="unknown">none yet</span>`}</td>`}
+    <td data-label="Reason">${c.hindrance ? html`<${Badge} look="warn" title=${c.hindrance}>Cannot be scaled<//>`
+      : d || c.attention ? html`<${ReasonBadge} code=${c.attention ?? d.reason} />` : html`<span class="unknown">none yet</span>`}</td>`}
   </tr>`;
 }
 

@@ -19,14 +19,18 @@ export const ranges = [
 ];
 const resources = [{value: 'cpu', label: 'CPU'}, {value: 'memory', label: 'Memory'}];
 
-export function Charts({id, c, range, setRange, resource, setResource}) {
+// useHistory fetches the usage, the floors and the pods of the last hours.
+export function useHistory(path, hours) {
+  const answer = useQuery(`history ${path} ${hours}`, (signal, previous) =>
+    client.get(client.query(`history/${path}`, {from: model.since(serverNow(), hours), alone: true}), {signal, previous}), {hold: true});
+  return {...answer, data: answer.data?.body};
+}
+
+export function Charts({id, history, c, range, setRange, resource, setResource}) {
   const path = model.path(id);
   const {zone} = useSettings();
   const now = useNow(5000) / 1000;
   const ahead = ranges.find(r => r.value === range).ahead;
-  const answer = useQuery(`history ${path} ${range}`, (signal, previous) =>
-    client.get(client.query(`history/${path}`, {from: model.since(serverNow(), range), alone: true}), {signal, previous}), {hold: true});
-  const history = {...answer, data: answer.data?.body};
   const forecast = useGet(client.query(`forecasts/${path}`, {resource}));
   const drawn = useMemo(() => draw({resource, history: history.data, forecast: forecast.data, c, now}), [resource, history.data, forecast.data, c, now]);
   const from = now - range * hour;
@@ -53,7 +57,7 @@ export function Charts({id, c, range, setRange, resource, setResource}) {
         <${Chart} label="Replicas and floor. The table below has the same numbers." ...${drawn.replicas} marks=${drawn.marks}
           from=${from} to=${to} now=${now} height=${210} write=${v => format.number(v)} sync=${path} whole />
         <${Table} caption=${`${name} usage, forecast, replicas and floor`}
-          columns=${['Time', 'Mean', 'Peak', 'Forecast', 'Likely range (80 %)', 'Replicas', 'Floor', 'Planned floor', ...drawn.marks.map(m => m.label)]}
+          columns=${['Time', 'Mean', 'Peak', 'Forecast', 'Likely range (80 %)', 'Replicas', 'Floor', 'Forecast-based floor', ...drawn.marks.map(m => m.label)]}
           rows=${() => rows(drawn, from, to, write, zone)} />`}<//>
   </section>`;
 }
@@ -86,7 +90,7 @@ function usageLines(past, forecast, resource, decision) {
     lines.push({label: 'Forecast peak', pairs: peaks.filter(([t]) => t >= seconds(decision.to)), colour: 'line-peak', width: 1, dash: [4, 3]});
   }
   const [used] = (decision?.demands ?? []).filter(x => x.resource === resource).sort((a, b) => b.replicas - a.replicas);
-  if (used) lines.push({label: `${format.capital(used.statistic)} behind the last decision`, pairs: [[seconds(used.bucket), used.usage]], colour: 'line-floor', points: true, dot: true});
+  if (used) lines.push({label: 'Covered by the last run', pairs: [[seconds(used.bucket), used.usage]], colour: 'line-floor', points: true, dot: true});
   return lines;
 }
 
@@ -106,7 +110,7 @@ function replicaLines(past, history, c, now) {
     {label: shadow ? 'Floor would be' : 'Floor', floor: true, pairs: c ? [...floor.filter(([t]) => t < now), [now, c.floor]] : floor, colour: 'line-floor', width: 1.75, last: Boolean(c)},
   );
   const plan = c ? model.plan(c, now) : [];
-  if (plan.length) lines.push({label: 'Planned floor', pairs: plan, colour: 'line-forecast', width: 2, dash: [4, 3]});
+  if (plan.length) lines.push({label: 'Forecast-based floor', pairs: plan, colour: 'line-forecast', width: 2, dash: [4, 3]});
   const marks = m?.compared > 0 ? [
     {label: shadow ? 'Bad minutes, with floors' : 'Bad minutes', times: (m.bad ?? []).map(at), colour: 'bad'},
     {label: 'Bad minutes, autoscaler alone', times: (m.badAlone ?? []).map(at), colour: 'line-peak'},

@@ -55,7 +55,7 @@ export function DecisionTable({items, named, open, setOpen}) {
   return html`<table class="list decisions">
     <thead><tr>
       <th scope="col">Time</th>${named && html`<th scope="col">Workload</th>`}
-      <th scope="col">Reason</th><th scope="col" class="right" title="In replicas. A range means that the floor changes before the next run.">Planned floor</th><th scope="col" title="Whether the decision was applied to the autoscaler. In mode Shadow, it is not.">Applied</th><th scope="col"><span class="hidden">Why</span></th>
+      <th scope="col">Reason</th><th scope="col" class="right" title="In replicas. A range means that the floor changes before the next run.">Forecast-based floor</th><th scope="col" title="Whether the decision reached the autoscaler, where another floor may have been higher. In mode Shadow, it does not.">Written</th><th scope="col"><span class="hidden">Why</span></th>
     </tr></thead>
     <tbody>${items.map(d => {
       const k = nameOf(d);
@@ -65,8 +65,8 @@ export function DecisionTable({items, named, open, setOpen}) {
           <td class="num" data-label="Time"><${Time} at=${d.time} near=${now} /></td>
           ${named && html`<th scope="row"><a href=${model.hash(d.component)}>${d.component.component}</a><span class="sub">${d.component.namespace ? `${d.component.namespace} / ` : ''}${d.component.service}</span></th>`}
           <td data-label="Reason"><${ReasonBadge} code=${d.reason} /></td>
-          <td class="right num" data-label="Planned floor">${words.planned(d)}</td>
-          <td data-label="Applied">${d.applied ? html`<${Badge} look="good">yes<//>` : html`<span class="unknown">no</span>`}</td>
+          <td class="right num" data-label="Forecast-based floor">${words.planned(d)}</td>
+          <td data-label="Written">${d.applied ? html`<${Badge} look="good">yes<//>` : html`<span class="unknown">no</span>`}</td>
           <td class="right"><button type="button" class="bare" aria-expanded=${shown ? 'true' : 'false'} aria-label=${`${shown ? 'Close' : 'Why'}: ${format.componentName(d.component)}`} onClick=${() => setOpen(shown ? '' : k)}>${shown ? 'Close' : 'Why?'}</button></td>
         </tr>
         ${shown && html`<tr class="detail"><td colspan=${columns}><${Why} id=${d.component} time=${d.time} /></td></tr>`}

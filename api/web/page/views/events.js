@@ -16,7 +16,7 @@ const phases = {
 const running = status => status.phase === 'RampingUp' || status.phase === 'Active';
 
 // Phase looks good only if nothing is known to be wrong.
-function Phase({status}) {
+export function Phase({status}) {
   const [look, name] = phases[status.phase] ?? ['quiet', 'Not checked yet'];
   const troubled = status.total?.blocked > 0 || !status.total?.workloads || status.warnings;
   return html`<${Badge} look=${running(status) && troubled ? 'warn' : look}>${name}<//>`;

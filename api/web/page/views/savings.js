@@ -16,7 +16,7 @@ const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0}).format;
 const cents = new Intl.NumberFormat('en', {minimumFractionDigits: 2, maximumFractionDigits: 2}).format;
 
 // measures are what is compared, with the words for a gain and for a loss.
-const measures = prices => [
+export const measures = prices => [
   {value: 'badMinutes', label: 'Bad minutes', write: whole, less: 'fewer', more: 'more'},
   {value: 'replicaHours', label: 'Replica-hours', write: whole, less: 'fewer', more: 'more'},
   {value: 'podStarts', label: 'Pod starts', write: whole, less: 'fewer', more: 'more'},
@@ -53,7 +53,7 @@ export function Savings() {
         ${data.more && html`<p class="more"><button type="button" onClick=${() => choose({pages: String(pages + 1)})}>Show more of ${whole(data.total)}</button></p>`}`)}<//>`;
 }
 
-function Change({of, measure: m}) {
+export function Change({of, measure: m}) {
   const c = of[m.value];
   if (!c) return html`<span class="unknown">unknown</span>`;
   const amount = m.write(Math.abs(c.saved));

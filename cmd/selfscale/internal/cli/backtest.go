@@ -61,7 +61,7 @@ windows. test/chronos and test/neuralprophet in the repository do that. The file
 		Example: `  selfscale backtest --data usage.csv
   selfscale backtest --data m4-hourly.csv --step 1h --season 24 --horizon 48 --history 0 --origins 1
   selfscale backtest --data usage.csv --outage 36h --after 2h
-  selfscale backtest --data usage.parquet --history 14d --format json`,
+  selfscale backtest --data usage.parquet --history 14d --output json`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if o.Data == "" {
@@ -98,7 +98,7 @@ windows. test/chronos and test/neuralprophet in the repository do that. The file
 			switch o.Format {
 			case TableOutput, CSVOutput, JSONOutput:
 			default:
-				return usagef(cmd, "--format must be table, csv or json, but is %q", o.Format)
+				return usagef(cmd, "--output must be table, csv or json, but is %q", o.Format)
 			}
 			return run(cmd.Context(), o, console)
 		},
@@ -114,7 +114,7 @@ windows. test/chronos and test/neuralprophet in the repository do that. The file
 	flags.StringVar(&outage, "outage", "0", "time without measurements before each forecast, such as 36h")
 	flags.StringVar(&after, "after", "0", "time from the end of the outage to the forecast, such as 2h")
 	flags.Uint64Var(&o.Seed, "seed", 1, "random seed for training")
-	flags.StringVar(&o.Format, "format", TableOutput, "output format: table, csv or json")
+	flags.StringVarP(&o.Format, "output", "o", TableOutput, "output format: table, csv or json")
 	flags.StringVar(&o.Export, "export", "", "folder to write the windows and all forecasts into, as CSV")
 	flags.StringVar(&o.Plot, "plot", "", "folder to draw the newest window of each series into")
 	return cmd

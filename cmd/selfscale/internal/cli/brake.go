@@ -18,7 +18,7 @@ type PauseOptions struct {
 
 func newPause(do *Commands, console Console) *cobra.Command {
 	return pausing(do, console, true, &cobra.Command{
-		Use:   "pause [namespace/]service",
+		Use:   "pause [namespace/]group",
 		Short: "Restore the original HPA settings, and stop changing them",
 		Long: `pause is the emergency stop. Within seconds, it restores your own minReplicas, CPU target and
 scale-down stabilization window in the autoscalers, whatever their mode is. It changes no
@@ -28,9 +28,9 @@ until you run selfscale resume.
 The command waits, and says how many autoscalers were restored. It fails if some remain for 30
 seconds without progress, but the pause stays set.
 
-You can pause one service, which is a group of workloads with one ScalingPolicy, or the whole
-installation. --selector pauses every service in which a workload or its autoscaler has the
-labels, including the other workloads of that service.`,
+You can pause one group, which is the workloads that share one ScalingPolicy, or the whole
+installation. --selector pauses every group in which a workload or its autoscaler has the
+labels, including the other workloads of that group.`,
 		Example: `  selfscale pause prod/shop
   selfscale pause --selector team=payments
   selfscale pause --all`,
@@ -39,10 +39,10 @@ labels, including the other workloads of that service.`,
 
 func newResume(do *Commands, console Console) *cobra.Command {
 	return pausing(do, console, false, &cobra.Command{
-		Use:   "resume [namespace/]service",
+		Use:   "resume [namespace/]group",
 		Short: "End a pause",
 		Long: `resume ends a pause, so that workloads in mode Auto get floors again. --all ends the pause of
-the whole installation. A service that you paused by name stays paused until you resume it by name.`,
+the whole installation. A group that you paused by name stays paused until you resume it by name.`,
 		Example: `  selfscale resume prod/shop
   selfscale resume --selector team=payments
   selfscale resume --all`,
@@ -56,22 +56,22 @@ func pausing(do *Commands, console Console, paused bool, cmd *cobra.Command) *co
 		selects := cmd.Flags().Changed("selector")
 		switch {
 		case selects && (all || len(args) > 0):
-			return usagef(cmd, "%s takes only one of a service, --selector and --all", cmd.Name())
+			return usagef(cmd, "%s takes only one of a group, --selector and --all", cmd.Name())
 		case selects:
 			if err := checkSelector(cmd, o.Selector); err != nil {
 				return err
 			}
 		case all && (len(args) > 0 || o.Namespace != ""):
-			return usagef(cmd, "--all means the whole installation, and goes with neither a service nor --namespace")
+			return usagef(cmd, "--all means the whole installation, and goes with neither a group nor --namespace")
 		case !all && len(args) != 1:
-			return usagef(cmd, "%s takes one service or --all, but was given %d", cmd.Name(), len(args))
+			return usagef(cmd, "%s takes one group or --all, but was given %d", cmd.Name(), len(args))
 		case !all:
 			o.Service = args[0]
 			if namespace, service, ok := strings.Cut(args[0], "/"); ok && namespace != "" && (o.Namespace == "" || o.Namespace == namespace) {
 				o.Namespace, o.Service = namespace, service
 			}
 			if o.Service == "" || strings.Contains(o.Service, "/") {
-				return usagef(cmd, "a service must be SERVICE or NAMESPACE/SERVICE, in one namespace, but is %q", args[0])
+				return usagef(cmd, "a group must be GROUP or NAMESPACE/GROUP, in one namespace, but is %q", args[0])
 			}
 		}
 		if err := o.check(cmd); err != nil {
@@ -81,8 +81,8 @@ func pausing(do *Commands, console Console, paused bool, cmd *cobra.Command) *co
 	}
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 	registerSelector(cmd, &o.Selector)
-	cmd.Flags().BoolVar(&all, "all", false, "apply to the whole installation, including services that are deployed later")
-	cmd.Flags().StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the service (default: search all, and prefer that of the kubeconfig context)")
+	cmd.Flags().BoolVar(&all, "all", false, "apply to the whole installation, including groups that are deployed later")
+	cmd.Flags().StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the group (default: search all, and prefer that of the kubeconfig context)")
 	o.register(cmd, do)
 	return cmd
 }
@@ -127,7 +127,7 @@ If self-scaling is still running, it will write its floors again. Use selfscale 
 	flags.BoolVar(&all, "all", false, "restore every autoscaler (required)")
 	flags.BoolVar(&o.DryRun, "dry-run", false, "list what would be changed, and change nothing")
 	flags.StringSliceVarP(&o.Namespaces, "namespace", "n", nil, "`namespaces` of the autoscalers (default: all)")
-	flags.StringVar(&o.Installation, "installation", "", "restore only what the installation in this `namespace` has changed (default: every installation)")
+	flags.StringVar(&o.Installation, "installed-in", "", "restore only what the installation in this `namespace` has changed (default: every installation)")
 	flags.StringVar(&o.Kubeconfig, "kubeconfig", "", "kubeconfig `file` of the cluster")
 	flags.StringVar(&o.Context, "context", "", "kubeconfig context to use")
 	registerOutput(cmd, &o.Output, forms)

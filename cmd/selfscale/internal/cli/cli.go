@@ -35,7 +35,9 @@ type Commands struct {
 	History  Func[HistoryOptions]
 	Backtest Func[BacktestOptions]
 
+	Status    Func[StatusOptions]
 	Services  Func[ServicesOptions]
+	Savings   Func[SavingsOptions]
 	Manage    Func[ManageOptions]
 	Pause     Func[PauseOptions] // and resume
 	Release   Func[ReleaseOptions]
@@ -145,8 +147,7 @@ func newRoot(do *Commands, version string, console Console) *cobra.Command {
 		Short: "Predictive autoscaling for Kubernetes",
 		Long: `selfscale is the command line of self-scaling, a predictive autoscaler for Kubernetes. It forecasts
 each workload's load, and raises the minReplicas of its HorizontalPodAutoscaler (HPA) before the
-load arrives. That value is called the floor. In commands and output, a component is one workload,
-and a service is a group of workloads with one ScalingPolicy, not a Kubernetes Service.
+load arrives. That value is called the floor.
 
 Start with selfscale demo, which simulates recorded workloads and needs no cluster. Then run
 selfscale report to see the same for your own workloads.
@@ -161,8 +162,8 @@ installation in kubectl's current cluster.`,
   # do the same for your own workloads, without changing anything
   selfscale report
 
-  # forecast your own usage, and plan the floors of the next day
-  selfscale run --history usage.csv --out result`,
+  # see how an installation is doing
+  selfscale status`,
 		SilenceErrors:              true,
 		SilenceUsage:               true,
 		Args:                       unknownCommand,
@@ -175,13 +176,14 @@ installation in kubectl's current cluster.`,
 	root.AddCommand(
 		newVersion(version, console), newDemo(do.Demo, console), newReport(do.Report, console), newReplay(do.Replay, console), newServe(do.Serve, console), newRun(do.Run, console),
 		newForecast(do, console), newHistory(do, console), newBacktest(do.Backtest, console),
-		newServices(do, console), newManage(do, console), newPause(do, console), newResume(do, console), newRelease(do.Release, console),
+		newStatus(do, console), newWorkloads(do, console), newSavings(do, console), newManage(do, console), newPause(do, console), newResume(do, console), newRelease(do.Release, console),
 		newStart("train", "Train the forecasting models now", do, console),
 		newStart("infer", "Compute new forecasts and floors now", do, console),
 		newRuns(do, console), newDecisions(do, console), newExplain(do, console), newBalance(do, console), newDoctor(do.Doctor, console),
 		newEvent(do, console), newHold(do, console), newModels(do, console), newUI(do, console),
 	)
 	setHelp(root)
+	acceptOldFlags(root)
 	return root
 }
 

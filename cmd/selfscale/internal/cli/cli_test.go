@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 			},
 			Run: echo[cli.RunOptions], Forecast: echo[cli.ForecastOptions], History: echo[cli.HistoryOptions],
 			Backtest: echo[cli.BacktestOptions], Serve: echo[cli.ServeOptions],
-			Services: echo[cli.ServicesOptions], Manage: echo[cli.ManageOptions], Start: echo[cli.StartOptions], Runs: echo[cli.RunsOptions],
+			CreateEvent: echo[cli.EventOptions], Status: echo[cli.StatusOptions], Savings: echo[cli.SavingsOptions], Services: echo[cli.ServicesOptions], Manage: echo[cli.ManageOptions], Start: echo[cli.StartOptions], Runs: echo[cli.RunsOptions],
 			Decisions: echo[cli.DecisionsOptions], Explain: echo[cli.ExplainOptions], Balance: echo[cli.BalanceOptions], Doctor: echo[cli.DoctorOptions], UI: echo[cli.UIOptions],
 			ListModels: echo[cli.ModelsOptions], ShowModel: echo[cli.ShowModelOptions],
 			CompareModels: echo[cli.CompareModelsOptions], RollBackModel: echo[cli.RollbackOptions],

@@ -9,13 +9,12 @@ import (
 )
 
 // componentArgument is the argument of the commands about one component.
-const componentArgument = "[[namespace/]service/]component"
+const componentArgument = "[[namespace/]group/]workload"
 
 // aboutNames explains that argument.
-const aboutNames = `A component is one workload, and a service is a group of workloads with one ScalingPolicy. Name
-a workload as COMPONENT, SERVICE/COMPONENT, NAMESPACE/WORKLOAD or NAMESPACE/SERVICE/COMPONENT.
-If several workloads match, the command takes the one in the namespace of your kubeconfig
-context. If none of them is there, it lists the matches.`
+const aboutNames = `Name a workload as WORKLOAD, NAMESPACE/WORKLOAD, GROUP/WORKLOAD or NAMESPACE/GROUP/WORKLOAD. A group
+is the workloads that share one ScalingPolicy. If several workloads match, the command takes the one
+in the namespace of your kubeconfig context. If none of them is there, it lists the matches.`
 
 // registerNamespace adds the flag for the namespace of a component.
 func registerNamespace(cmd *cobra.Command, namespace *string) {
@@ -50,13 +49,13 @@ func oneComponent(cmd *cobra.Command, args []string, namespace string, required 
 	switch {
 	case len(args) == 0 && !required:
 		if namespace != "" {
-			return nil, usagef(cmd, "--namespace goes with a component, but none is named")
+			return nil, usagef(cmd, "--namespace goes with a workload, but none is named")
 		}
 		return nil, nil
 	case len(args) != 1 && !required:
-		return nil, usagef(cmd, "%s takes at most one component, but was given %d", cmd.Name(), len(args))
+		return nil, usagef(cmd, "%s takes at most one workload, but was given %d", cmd.Name(), len(args))
 	case len(args) != 1:
-		return nil, usagef(cmd, "%s takes one component, but was given %d", cmd.Name(), len(args))
+		return nil, usagef(cmd, "%s takes one workload, but was given %d", cmd.Name(), len(args))
 	}
 	return parseComponent(cmd, args[0], namespace)
 }

@@ -140,7 +140,7 @@ func understands(t *testing.T, page, line string, args []string) {
 func nothing() *Commands {
 	return &Commands{
 		Demo: idle[DemoOptions], Report: idle[ReportOptions], Replay: idle[ReplayOptions], Serve: idle[ServeOptions], Run: idle[RunOptions], Forecast: idle[ForecastOptions], History: idle[HistoryOptions], Backtest: idle[BacktestOptions],
-		Services: idle[ServicesOptions], Manage: idle[ManageOptions], Pause: idle[PauseOptions], Release: idle[ReleaseOptions], Start: idle[StartOptions], Runs: idle[RunsOptions],
+		Status: idle[StatusOptions], Savings: idle[SavingsOptions], Services: idle[ServicesOptions], Manage: idle[ManageOptions], Pause: idle[PauseOptions], Release: idle[ReleaseOptions], Start: idle[StartOptions], Runs: idle[RunsOptions],
 		Decisions: idle[DecisionsOptions], Explain: idle[ExplainOptions], Balance: idle[BalanceOptions], Doctor: idle[DoctorOptions], UI: idle[UIOptions],
 		CreateEvent: idle[EventOptions], ListEvents: idle[EventOptions], ShowEvent: idle[EventOptions], DeleteEvent: idle[EventOptions],
 		ListModels: idle[ModelsOptions], ShowModel: idle[ShowModelOptions], CompareModels: idle[CompareModelsOptions], RollBackModel: idle[RollbackOptions],

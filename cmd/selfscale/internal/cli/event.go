@@ -245,20 +245,20 @@ func newHold(do *Commands, console Console) *cobra.Command {
 		Use:   "hold",
 		Short: "Keep the pods of many workloads during an incident, or add some",
 		Long: `hold keeps the pods that the selected workloads have now, so that their autoscalers remove none
-while an outage hides the load. With --times, it gives them a multiple of those pods, as for a
-failover. It acts within seconds, and needs neither forecasts nor the store nor Argo.
+while an outage hides the load. With --times-current, it gives them a multiple of those pods, as
+for a failover. It acts within seconds, and needs neither forecasts nor the store nor Argo.
 
 It creates a ScalingEvent that starts now, waits until the floors are on the autoscalers, and says
 how many workloads are held. It fails if none is. Workloads in mode Shadow are held only with
---include-shadow. If you repeat it, --times still multiplies the pods from before the first time.
+--include-shadow. If you repeat it, it still multiplies the pods from before the first time.
 End it early with selfscale event delete.`,
 		Example: `  selfscale hold -n shop --all --include-shadow
-  selfscale hold -A -l tier=web --times 1.5 --for 2h`,
+  selfscale hold -A -l tier=web --times-current 1.5 --for 2h`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			o.Spec.Keep = !cmd.Flags().Changed("times")
+			o.Spec.Keep = !cmd.Flags().Changed("times-current")
 			if !o.Spec.Keep && !(o.Spec.TimesCurrent >= 1) {
-				return usagef(cmd, "--times must be from 1 to 100, but is %g", o.Spec.TimesCurrent)
+				return usagef(cmd, "--times-current must be from 1 to 100, but is %g", o.Spec.TimesCurrent)
 			}
 			if err := cmp.Or(s.complete(cmd, &o.Spec), o.checkPlace(cmd)); err != nil {
 				return err
@@ -268,7 +268,7 @@ End it early with selfscale event delete.`,
 	}
 	s.register(cmd, &o)
 	flags := cmd.Flags()
-	flags.Float64Var(&o.Spec.TimesCurrent, "times", 0, "give each workload this `multiple` of its current pods (default: keep them)")
+	flags.Float64Var(&o.Spec.TimesCurrent, "times-current", 0, "give each workload this `multiple` of its current pods (default: keep them)")
 	flags.DurationVar((*time.Duration)(&o.Spec.Duration), "for", time.Hour, "how long the pods stay")
 	flags.StringVar(&o.Name, "name", "", "`name` of the event (default: hold and the time)")
 	flags.BoolVar(&o.DryRun, "dry-run", false, "show what would happen, and create nothing")

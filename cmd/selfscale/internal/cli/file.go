@@ -11,7 +11,7 @@ import (
 
 // registerFile adds the flags for what a file of usage does not say.
 func registerFile(flags *pflag.FlagSet, o *history.Options) {
-	flags.Func("file-timezone", "time `ZONE` for timestamps in the file that have none, such as UTC or Europe/Madrid", func(text string) (err error) {
+	flags.Func("file-time-zone", "time `ZONE` for timestamps in the file that have none, such as UTC or Europe/Madrid", func(text string) (err error) {
 		o.Zone, err = history.ParseZone(text)
 		return err
 	})

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -8,34 +9,42 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// The groups of commands in the help of selfscale.
-const (
-	tryGroup     = "try"
-	serviceGroup = "service"
-	operateGroup = "operate"
-)
-
-// groups says in which group a command is.
-var groups = map[string]string{
-	"demo": tryGroup, "report": tryGroup, "run": tryGroup, "replay": tryGroup, "backtest": tryGroup,
-	"services": serviceGroup, "manage": serviceGroup, "explain": serviceGroup, "forecast": serviceGroup, "history": serviceGroup,
-	"decisions": serviceGroup, "balance": serviceGroup, "pause": serviceGroup, "resume": serviceGroup, "ui": serviceGroup, "release": operateGroup,
-	"event": serviceGroup, "hold": serviceGroup,
-	"doctor": operateGroup, "runs": operateGroup, "train": operateGroup, "infer": operateGroup, "models": operateGroup, "serve": operateGroup,
+// helpGroups are the commands in the order of the help. Those that are missing here follow.
+var helpGroups = []struct {
+	title    string
+	commands []string
+}{
+	{"Everyday commands:", []string{"demo", "report", "status", "workloads", "explain", "savings", "manage", "event", "hold", "pause", "resume", "ui"}},
+	{"Diagnostics:", []string{"doctor", "history", "forecast", "decisions", "runs", "models"}},
+	{"Rarely needed:", []string{"replay", "run", "backtest", "train", "infer", "serve", "release"}},
 }
+
+// The help lists commands in the order in which they were added.
+func init() { cobra.EnableCommandSorting = false }
+
+// aliasesInHelp is the part of cobra's help that would show the old names of a command.
+var aliasesInHelp = regexp.MustCompile(`(?s)\{\{if gt \(len \.Aliases\) 0\}\}.*?\{\{end\}\}`)
 
 // setHelp groups the commands, and puts the flags that select an installation behind all others.
 func setHelp(root *cobra.Command) {
-	root.AddGroup(
-		&cobra.Group{ID: tryGroup, Title: "Try it, without installing anything:"},
-		&cobra.Group{ID: serviceGroup, Title: "Manage workloads:"},
-		&cobra.Group{ID: operateGroup, Title: "Operate an installation:"},
-	)
-	for _, c := range root.Commands() {
-		c.GroupID = groups[c.Name()]
+	for _, group := range helpGroups {
+		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title})
+		for _, name := range group.commands {
+			c := named(root, name)
+			c.GroupID = group.title
+			root.RemoveCommand(c)
+			root.AddCommand(c)
+		}
 	}
 	cobra.AddTemplateFunc("flagUsages", flagUsages)
-	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), ".LocalFlags.FlagUsages", "flagUsages .LocalFlags", 1))
+	template := aliasesInHelp.ReplaceAllString(root.UsageTemplate(), "")
+	root.SetUsageTemplate(strings.Replace(template, ".LocalFlags.FlagUsages", "flagUsages .LocalFlags", 1))
+}
+
+// named returns a command that exists.
+func named(root *cobra.Command, name string) *cobra.Command {
+	all := root.Commands()
+	return all[slices.IndexFunc(all, func(c *cobra.Command) bool { return c.Name() == name })]
 }
 
 // helpWidth is the number of columns of the help.
@@ -55,7 +64,7 @@ func flagUsages(flags *pflag.FlagSet) string {
 func splitFlags(flags *pflag.FlagSet) (own, connection *pflag.FlagSet) {
 	own, connection = pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
 	own.SortFlags, connection.SortFlags = flags.SortFlags, false
-	all := flags.Lookup("installed-in") != nil
+	all := flags.Lookup("account") != nil
 	flags.VisitAll(func(f *pflag.Flag) {
 		if all && slices.Contains(serverFlags, f.Name) {
 			connection.AddFlag(f)

@@ -142,16 +142,6 @@ func checkOutput(cmd *cobra.Command, form string, forms []string) error {
 	return usagef(cmd, "--output must be %s, but is %q", oneOf(forms), form)
 }
 
-// ServicesOptions are the flags of selfscale services.
-type ServicesOptions struct {
-	ServerOptions
-	Mode      string
-	Namespace string
-	Watch     bool
-	// Promotion lists the components in mode Shadow, with whether they are ready for mode Auto.
-	Promotion bool
-}
-
 // StartOptions are the flags of selfscale train and selfscale infer.
 type StartOptions struct {
 	ServerOptions
@@ -199,48 +189,6 @@ type DoctorOptions struct {
 	Labels          string
 	Secret          string
 	Output          string
-}
-
-func newServices(do *Commands, console Console) *cobra.Command {
-	var o ServicesOptions
-	cmd := &cobra.Command{
-		Use:   "services",
-		Short: "List workloads with their modes, floors and reasons",
-		Long: `services lists the workloads that self-scaling has found. COMPONENT names the workload. FLOOR is
-the minReplicas that its autoscaler has now or, in mode Shadow, would have. REASON says why in one
-word, and selfscale explain gives the details.`,
-		Example: `  selfscale services
-  selfscale services --namespace prod --watch
-  selfscale services --promotion
-  selfscale services --mode Shadow -o json`,
-		Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := errors.Join(o.check(cmd), checkWatch(cmd, o.Watch, o.Output)); err != nil {
-				return err
-			}
-			if o.Mode != "" {
-				mode, err := parseMode(cmd, o.Mode)
-				if err != nil {
-					return err
-				}
-				o.Mode = string(mode)
-			}
-			if o.Promotion && o.Mode != "" && o.Mode != string(schemas.Shadow) {
-				return usagef(cmd, "--promotion lists the components in mode Shadow, but --mode is %s", o.Mode)
-			}
-			return do.Services(cmd.Context(), o, console)
-		},
-	}
-	flags := cmd.Flags()
-	flags.SortFlags = false
-	flags.StringVar(&o.Mode, "mode", "", "list only workloads in this mode: Off, Shadow or Auto")
-	complete(cmd, "mode", modes...)
-	flags.BoolVar(&o.Promotion, "promotion", false, "list which workloads in mode Shadow are ready for Auto, and why the others are not")
-	flags.StringVarP(&o.Namespace, "namespace", "n", "", "list only workloads in this namespace")
-	completeBy(cmd, "namespace", completions(do, Namespaced, &o.ServerOptions))
-	registerWatch(cmd, &o.Watch)
-	o.register(cmd, do)
-	return cmd
 }
 
 // modes are the values of --mode.
@@ -340,8 +288,8 @@ func newDecisions(do *Commands, console Console) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "decisions [" + componentArgument + "]",
 		Short: "List the floors that were planned and why, newest first",
-		Long: `decisions lists the latest decisions. A decision is the record of the floor (minReplicas) that one
-run planned for a workload. PLANNED is its highest floor until the next run; selfscale services
+		Long: `decisions lists the latest decisions. A decision is the record of the forecast-based floor that one
+run planned for a workload. PLANNED is its highest floor until the next run; selfscale workloads
 shows the present floor. MESSAGE gives the usage that the floor was computed from. -o wide adds
 the full reason, the run, and whether the floor was written to the autoscaler.
 
@@ -402,11 +350,12 @@ func newExplain(do *Commands, console Console) *cobra.Command {
 	var namespace string
 	cmd := &cobra.Command{
 		Use:   "explain " + componentArgument,
-		Short: "Explain how a workload's floor was computed, step by step",
-		Long: `explain shows how a workload's floor (minReplicas) was computed: the forecast, the number of
-replicas that it needs, and each limit that was applied, in order. As a check, the command
-computes the floor again from the stored inputs, and tells you if the result differs. -o wide adds
-the run and the forecasting models.
+		Short: "Say why a workload has its floor",
+		Long: `explain shows what asks for a workload's minReplicas now: your own value, the forecast-based floor,
+the real-time floor and an event. It names any limit that cuts them, and marks the one that wins.
+
+-o wide adds how the forecast-based floor was computed, and where each setting comes from. As a
+check, it computes that floor again from the stored inputs, and tells you if the result differs.
 
 ` + aboutNames,
 		Example: `  selfscale explain cart
@@ -434,6 +383,8 @@ func newBalance(do *Commands, console Console) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "balance [" + componentArgument + "]",
 		Short: "Show the daily savings, compared with your autoscalers alone",
+		// selfscale savings has taken its place.
+		Hidden: true,
 		Long: `balance compares each day with the same day under your autoscalers alone. It shows the bad minutes,
 in which the load is more than the Ready pods can serve, and the cost in replica-hours (one pod for
 one hour). Rows for mode Auto compare what really happened with a simulation of the autoscaler
@@ -471,7 +422,7 @@ func newDoctor(run Func[DoctorOptions], console Console) *cobra.Command {
 and after you install. It checks versions, the metrics API, Argo Workflows, credentials and
 schedules. It also lists the workloads, and says why any of them cannot be scaled. It changes
 nothing. The exit code is 78 if a problem keeps self-scaling from working.`,
-		Example: `  selfscale doctor --namespace self-scaling`,
+		Example: `  selfscale doctor --installed-in self-scaling`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := checkOutput(cmd, o.Output, forms); err != nil {

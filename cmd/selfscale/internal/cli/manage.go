@@ -45,19 +45,19 @@ func newManage(do *Commands, console Console) *cobra.Command {
 	var ignored schemas.IgnoredPeriod
 	settings := emptySettings()
 	cmd := &cobra.Command{
-		Use:   "manage [namespace/]service[/component]",
+		Use:   "manage [namespace/]group[/workload]",
 		Short: "Switch workloads on or off, and change their settings",
-		Long: `manage changes the ScalingPolicy of a service, which is a group of workloads, or the settings of
-one workload (a component) in it. Settings that you do not name stay as they are. The mode decides
+		Long: `manage changes the ScalingPolicy of a group of workloads, or the settings of
+one workload in it. Settings that you do not name stay as they are. The mode decides
 whether self-scaling sets the floor, which is the minReplicas of the workload's autoscaler:
 
   Off     compute no floors, and restore the autoscaler's original settings
   Shadow  compute and show floors, but leave the autoscaler alone (the default)
   Auto    compute floors, and write them to the autoscaler
 
-Name what to change as SERVICE, SERVICE/COMPONENT, NAMESPACE/WORKLOAD or
-NAMESPACE/SERVICE/COMPONENT. Instead of a name, use --all for every service, or --selector to
-choose workloads by their own or their autoscaler's labels. If only some workloads of a service
+Name what to change as GROUP, GROUP/WORKLOAD, NAMESPACE/WORKLOAD or
+NAMESPACE/GROUP/WORKLOAD. Instead of a name, use --all for every group, or --selector to
+choose workloads by their own or their autoscaler's labels. If only some workloads of a group
 match, only those are changed. What you set with manage takes precedence over the Helm value
 "defaults", until you remove it with --reset.
 
@@ -144,16 +144,16 @@ It needs --from and --to.`,
 	flags.StringVar(&announced.TimeZone, "time-zone", "", "with --announce: the time `zone` of the date and times, such as Europe/Madrid (default UTC)")
 	completeBy(cmd, "time-zone", completeZones)
 	flags.Int32Var(&announced.MinReplicas, "replicas", 0, "with --announce: the floor, in replicas")
-	flags.Int32Var(&announced.Times, "times", 0, "with --announce: the floor, as a multiple of what the forecast needs")
+	flags.Int32Var(&announced.Times, "times", 0, "with --announce: the floor, as a whole multiple of what the forecast needs; selfscale event takes fractions")
 	flags.StringVar(&o.Withdraw, "withdraw", "", "remove the scheduled floor with this `name`")
 	flags.StringVar(&ignored.Name, "ignore", "", "add an ignored period with this `name`, or replace it")
 	flags.StringVar(&ignored.From, "from", "", "with --ignore: the `time` at which the period begins, such as 2026-03-17T10:00:00Z")
 	flags.StringVar(&ignored.To, "to", "", "with --ignore: the `time` at which the period ends, such as 2026-03-17T14:00:00+01:00")
 	flags.StringVar(&o.Unignore, "unignore", "", "remove the ignored period with this `name`")
 	registerSelector(cmd, &o.Selector)
-	flags.BoolVar(&o.All, "all", false, "change every service that exists now, in all namespaces or in --namespace")
+	flags.BoolVar(&o.All, "all", false, "change every group that exists now, in all namespaces or in --namespace")
 	flags.BoolVar(&o.DryRun, "dry-run", false, "list what would be changed, and change nothing")
-	flags.StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the service (default: search all, and prefer that of the kubeconfig context)")
+	flags.StringVarP(&o.Namespace, "namespace", "n", "", "namespace of the group (default: search all, and prefer that of the kubeconfig context)")
 	o.register(cmd, do)
 	completeNames(cmd, do, Components, &o.ServerOptions)
 	completeBy(cmd, "withdraw", func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
@@ -181,7 +181,7 @@ func (o *ManageOptions) choose(cmd *cobra.Command, args []string) error {
 	case o.All:
 		return nil
 	case len(args) != 1:
-		return usagef(cmd, "manage takes one service or component, but was given %d", len(args))
+		return usagef(cmd, "manage takes one group or workload, but was given %d", len(args))
 	}
 	return o.name(cmd, args[0])
 }

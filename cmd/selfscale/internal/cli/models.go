@@ -183,9 +183,9 @@ func newModelsRollback(do *Commands, console Console) *cobra.Command {
 Nothing is deleted: the same command goes forward again.
 
 The next inference run forecasts with this model. The next training starts from it,
-says so in its verdict, and replaces it if the new model is accepted. With --hold,
+says so in its verdict, and replaces it if the new model is accepted. With --pin,
 trainings store their models but do not replace this one, until the next rollback
-without --hold.
+without --pin.
 
 Without --store, the command asks an installation to do it. You need the permission to
 update models there.`,
@@ -195,7 +195,7 @@ update models there.`,
   kubectl selfscale models rollback train-20260310t000000z
 
   # and stay there until told otherwise
-  selfscale models rollback 11 --store result/store --hold
+  selfscale models rollback 11 --store result/store --pin
 
   # what would happen
   selfscale models rollback 11 --store result/store --dry-run`,
@@ -214,7 +214,7 @@ update models there.`,
 	o.register(cmd, do)
 	cmd.Flags().Lookup("store").Usage = "folder or URL of a store to write into, instead of asking an installation"
 	cmd.Flags().StringVar(&o.Reason, "reason", "", "reason, which the record keeps")
-	cmd.Flags().BoolVar(&o.Hold, "hold", false, "keep the model current after later trainings")
+	cmd.Flags().BoolVar(&o.Hold, "pin", false, "keep the model current after later trainings")
 	cmd.Flags().BoolVar(&o.DryRun, "dry-run", false, "print the change, but do not make it")
 	return cmd
 }

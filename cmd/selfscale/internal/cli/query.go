@@ -93,7 +93,7 @@ func (q *Query) check(cmd *cobra.Command, resource, namespace string, args []str
 		return usagef(cmd, "--plot must name a file that ends in .png or .svg, but is %q", q.Plot)
 	}
 	if q.Component == nil {
-		return usagef(cmd, "--plot draws one component, but none is named")
+		return usagef(cmd, "--plot draws one workload, but none is named")
 	}
 	if !cmd.Flags().Changed("output") {
 		q.Output = ""
@@ -128,22 +128,25 @@ next day, and with PLANNED, the highest floor that is planned until the next run
 ` + aboutNames,
 		Example: `  selfscale forecast
   selfscale forecast cart --namespace prod
-  selfscale forecast shop/cart --store result/store --level 0.5 --level 0.9
+  selfscale forecast shop/cart --store result/store --quantile 50,90
   selfscale forecast shop/cart --store result/store --plot cart.svg`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.check(cmd, resource, namespace, args); err != nil {
 				return err
 			}
-			for _, l := range o.Levels {
-				if !(l > 0 && l < 1) {
-					return usagef(cmd, "--level must be above 0 and below 1, but is %v", l)
+			for i, l := range o.Levels {
+				if l > 1 {
+					o.Levels[i] = l / 100
+				}
+				if !(o.Levels[i] > 0 && o.Levels[i] < 1) {
+					return usagef(cmd, "--quantile must be a percentage such as 90, or a share such as 0.9, but is %v", l)
 				}
 			}
 			return do.Forecast(cmd.Context(), o, console)
 		},
 	}
 	o.register(cmd, &resource, &namespace, do)
-	cmd.Flags().Float64SliceVar(&o.Levels, "level", []float64{0.1, 0.5, 0.8, 0.9}, "quantiles to show, between 0 and 1")
+	cmd.Flags().Float64SliceVar(&o.Levels, "quantile", []float64{0.1, 0.5, 0.8, 0.9}, "quantiles to show, in percent or as shares")
 	return cmd
 }
 
@@ -154,6 +157,7 @@ func newHistory(do *Commands, console Console) *cobra.Command {
 		Use:   "history [" + componentArgument + "]",
 		Short: "Show the measured usage",
 		Long: `history prints or draws the measured usage: the mean and the highest reading of every 15 minutes.
+FLOOR is the minReplicas that the autoscaler had in them or, in mode Shadow, would have had.
 Periods without measurements are left out. With -o csv, it writes a file that report, replay and
 run can read. If you name no workload, the command lists each one with the period that its history
 covers, and how much of that period was measured.

@@ -49,7 +49,7 @@ This page is generated from the help of the commands.
 		}
 		b.WriteString("\n")
 	}
-	_, connection := splitFlags(named(root, "services").LocalFlags())
+	_, connection := splitFlags(named(root, "workloads").LocalFlags())
 	b.WriteString(`## Connection
 
 The commands that manage workloads or operate an installation need to find it. ` + "`kubectl selfscale`" + ` looks for it in
@@ -61,15 +61,6 @@ kubectl's own cluster. Otherwise, name it with these flags:
 		describe(&b, c)
 	}
 	return strings.TrimRight(b.String(), "\n") + "\n"
-}
-
-func named(root *cobra.Command, name string) *cobra.Command {
-	for _, c := range root.Commands() {
-		if c.Name() == name {
-			return c
-		}
-	}
-	return nil
 }
 
 func describe(b *strings.Builder, c *cobra.Command) {

@@ -44,7 +44,7 @@ func newReplay(run Func[ReplayOptions], console Console) *cobra.Command {
 	var policy, against, targets string
 	cmd := &cobra.Command{
 		Use:   "replay [[NAMESPACE/]WORKLOAD...]",
-		Short: "Try other ways to scale your own services on their last days",
+		Short: "Try other ways to scale your own workloads on their last days",
 		Long: `replay tries several ways to scale workloads on their last days, minute by minute, and
 prints what each comes to: the present HPA, a lower target, a longer stabilization, floors by
 a timetable, floors as of yesterday, two published rules, self-scaling, and a perfect

@@ -63,7 +63,7 @@ A workload with too little history or no resource requests gets no floor, and th
 --calendar lists holidays and events. They are left out of training, and are forecast from their
 earlier occurrences instead. A holiday that has not occurred before is forecast like a weekend day.
 An event counts as a holiday if the path begins with "holidays:", or if its category or the name of
-its calendar says so. Set --timezone to your users' time zone, so that a peak at 09:00 is still
+its calendar says so. Set --time-zone to your users' time zone, so that a peak at 09:00 is still
 expected at 09:00 after a change to or from daylight saving time.
 
 If the file is invalid, the command names the row, writes nothing, and exits with code 65.`,
@@ -77,7 +77,7 @@ If the file is invalid, the command names the row, writes nothing, and exits wit
   selfscale run --history usage.parquet --out result --min 2 --max 40 --cpu-percent 60
 
   # leave holidays and sales out of training, and use Madrid's local time
-  selfscale run --history usage.csv --out result --timezone Europe/Madrid \
+  selfscale run --history usage.csv --out result --time-zone Europe/Madrid \
     --calendar holidays:spain.ics --calendar shop=sales.ics
 
   # compute floors with the formula of the original aerOS self-scaling
@@ -166,8 +166,8 @@ func checkSettings(cmd *cobra.Command, s *schemas.Settings, flag func(schemas.Se
 // registerCalendars adds the flags for calendars and time zones, in the form of package
 // forecast/calendar.
 func registerCalendars(flags *pflag.FlagSet, calendars, zones *[]string) {
-	flags.StringArrayVar(calendars, "calendar", nil, "iCalendar `file` with holidays or events, or a folder of such files, as [SERVICE=][holidays:|events:]PATH; can be repeated")
-	flags.StringArrayVar(zones, "timezone", nil, "time `zone` of your users, as [SERVICE=]ZONE; can be repeated; --file-timezone replaces the default (default UTC)")
+	flags.StringArrayVar(calendars, "calendar", nil, "iCalendar `file` with holidays or events, or a folder of such files, as [GROUP=][holidays:|events:]PATH; can be repeated")
+	flags.StringArrayVar(zones, "time-zone", nil, "time `zone` of your users, as [GROUP=]ZONE; can be repeated; --file-time-zone replaces the default (default UTC)")
 }
 
 // withFileZone adds the time zone of a file, which may be nil, to those of --timezone if they have none

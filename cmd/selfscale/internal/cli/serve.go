@@ -61,7 +61,7 @@ func (o *ClusterOptions) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&o.Kubeconfig, "kubeconfig", "", "kubeconfig `file` of the cluster")
 	flags.StringVar(&o.Context, "context", "", "kubeconfig context to use")
-	flags.StringVarP(&o.Namespace, "namespace", "n", "", "namespace that self-scaling is installed in")
+	flags.StringVarP(&o.Namespace, "installed-in", "n", "", "namespace that self-scaling is installed in")
 }
 
 // The kinds of access control of selfscale serve.
@@ -149,7 +149,7 @@ func (o *ServeOptions) check(cmd *cobra.Command) error {
 	case o.Backfill < 0 || o.Backfill > 0 && o.Prometheus.Server == "":
 		return usagef(cmd, "--backfill must be positive and goes with --prometheus, but is %s", o.Backfill)
 	case o.Demo && len(o.Calendars)+len(o.Zones) > 0:
-		return usagef(cmd, "--calendar and --timezone must not be given with --demo, whose workloads live by the clock of UTC")
+		return usagef(cmd, "--calendar and --time-zone must not be given with --demo, whose workloads live by the clock of UTC")
 	case o.ReadOnly && (o.Demo || o.Webhook != ""):
 		return usagef(cmd, "--read-only goes with neither --demo, which changes no cluster anyway, nor --webhook, which changes autoscalers")
 	case o.Demo && o.Defaults != "":

@@ -40,7 +40,7 @@ func Balance(ctx context.Context, o cli.BalanceOptions, c cli.Console) error {
 	if err := tellBalance(c, o.Output, b, o.Component != nil); err != nil {
 		return err
 	}
-	savings, err := api.Savings(ctx, client.Query{Namespace: q.Namespace, Service: q.Service, Page: 1})
+	savings, err := api.Savings(ctx, client.Query{Namespace: q.Namespace, Service: q.Service, Page: largestPage})
 	if schemas.CodeOf(err) == schemas.CodeNotFound { // an older server
 		return nil
 	}
@@ -86,7 +86,7 @@ type balance struct {
 }
 
 func tellBalance(c cli.Console, form string, b *wire.Balance, missed bool) error {
-	t := cli.NewTable(cli.Left("\nDAY"), cli.Left("\nMODE"), cli.Right("\nCOMPONENTS"),
+	t := cli.NewTable(cli.Left("\nDAY"), cli.Left("\nMODE"), cli.Right("\nWORKLOADS"),
 		cli.Right("BAD MINUTES\nHPA ALONE"), cli.Right("SELF-\nSCALING"),
 		cli.Right("REPLICA-HOURS\nHPA ALONE"), cli.Right("SELF-\nSCALING"))
 	known := 0

@@ -71,7 +71,7 @@ func setPause(ctx context.Context, api *Connection, s service, o cli.PauseOption
 	}
 	what := "the installation"
 	if s.name != "" {
-		what = "service " + s.String()
+		what = "group " + s.String()
 	}
 	state := "is resumed: workloads in mode Auto get floors again"
 	switch {
@@ -96,9 +96,9 @@ func (c *Connection) notAService(ctx context.Context, o cli.PauseOptions, err er
 	}
 	whole := service{x.ID.Namespace, x.ID.Service}
 	if !o.Paused {
-		return schemas.Errorf(schemas.CodeNotFound, "%s is one workload, but a pause applies to a whole service: run `selfscale resume %s`", name(x.ID), whole)
+		return schemas.Errorf(schemas.CodeNotFound, "%s is one workload, but a pause applies to a whole group: run `selfscale resume %s`", name(x.ID), whole)
 	}
-	return schemas.Errorf(schemas.CodeNotFound, "%s is one workload, but a pause applies to a whole service: run `selfscale pause %s`, or stop only this workload with `selfscale manage %[1]s --mode Off`", name(x.ID), whole)
+	return schemas.Errorf(schemas.CodeNotFound, "%s is one workload, but a pause applies to a whole group: run `selfscale pause %s`, or stop only this workload with `selfscale manage %[1]s --mode Off`", name(x.ID), whole)
 }
 
 // isPaused reports whether the workloads of a service are paused. It follows a change that has succeeded, so

@@ -28,7 +28,7 @@ spec: {minReplicas: 6, maxReplicas: 8}`)
 		{"release --all --installation other", "restored: 0", "6"},
 		{"release --all", "restored: 1", "2"},
 		{"release --all -o json", `"items": []`, "2"},
-		{"pause", "one service or --all", "2"},
+		{"pause", "one group or --all", "2"},
 		{"pause shop/", `but is "shop/"`, "2"},
 		{"resume --all -n shop", "the whole installation", "2"},
 	} {

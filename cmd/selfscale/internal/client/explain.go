@@ -31,7 +31,7 @@ func Explain(ctx context.Context, o cli.ExplainOptions, c cli.Console) error {
 	if done, err := cli.WriteAnswer(c.Out, o.Output, x); done {
 		return err
 	}
-	if err := tell(c, x, o.Output); err != nil {
+	if err := tell(c, x, o.Output); err != nil || brief(x, o.Output) {
 		return err
 	}
 	return tellSettings(c, x, o.Output)
@@ -55,17 +55,25 @@ func (e *explanation) paragraph() {
 	}
 }
 
-// tell explains a workload's floor, and then its newest decision step by step.
+// brief reports whether the table of floors is all that is asked for. Older servers do not send it.
+func brief(x *wire.Component, form string) bool { return len(x.Floors) > 0 && form != cli.WideOutput }
+
+// tell explains a workload's floor and, unless that is brief, its newest decision step by step.
 func tell(c cli.Console, x *wire.Component, form string) error {
 	warnWithheld(c.Log, *x)
 	e := &explanation{console: c}
 	e.say("", "%s.", title(x))
-	e.presentFloor(x)
+	if err := e.presentFloor(x); err != nil {
+		return err
+	}
+	e.warnings(x)
+	if brief(x, form) {
+		e.say("", "-o wide shows how the forecast-based floor was computed, and the settings.")
+		_, err := io.WriteString(c.Out, e.String())
+		return err
+	}
 	if x.Policy.Mode != schemas.Off {
 		e.nextFloors(x)
-	}
-	for _, why := range x.NotForecast {
-		e.say("", "%s.", why)
 	}
 	if d := x.Decision; d != nil {
 		e.decision(x)
@@ -94,25 +102,51 @@ func title(x *wire.Component) string {
 
 func replicaCount(n int32) string { return replicas.Count(n, "replica") }
 
-// presentFloor says what the floor is, why, and what limits it.
-func (e *explanation) presentFloor(x *wire.Component) {
-	d := x.Decision
-	if d == nil {
-		if x.ScalingEvent != "" && x.AutoscalerMin != nil {
-			e.say("", "The floor is %s, as set by the ScalingEvent %s.", replicaCount(*x.AutoscalerMin), x.ScalingEvent)
+// presentFloor says what asks for the floor, what limits it, and which of them wins.
+func (e *explanation) presentFloor(x *wire.Component) error {
+	if len(x.Floors) == 0 {
+		e.floorInWords(x)
+		return nil
+	}
+	t := cli.NewTable(cli.Left(""), cli.Right("REPLICAS"), cli.Left(""), cli.Left("WHY"))
+	for _, f := range x.Floors {
+		replicas, wins := "-", ""
+		if f.Replicas != nil {
+			replicas = strconv.Itoa(int(*f.Replicas))
 		}
+		if f.Wins {
+			wins = "wins"
+		}
+		t.Row(f.Title, replicas, wins, f.Why)
+	}
+	e.paragraph()
+	defer e.paragraph()
+	return show(cli.Console{Out: e, Width: e.console.Width}, cli.TableOutput, t)
+}
+
+// floorInWords is [explanation.presentFloor] for an older server.
+func (e *explanation) floorInWords(x *wire.Component) {
+	if x.Decision == nil {
 		e.say("", "No run has computed a floor for it yet.")
 		return
 	}
 	e.say("", "%s", floorState(x))
-	if x.Policy.Mode == schemas.Off {
-		return
-	}
-	if x.FloorWhy != "" {
+	if x.Policy.Mode != schemas.Off && x.FloorWhy != "" {
 		e.say("", "%s", x.FloorWhy)
 	}
-	if o := d.OffPeak; o != nil && !strings.Contains(x.FloorWhy, o.Message) {
-		e.say("", "In the newest decision, %s.", o.Message)
+}
+
+// warnings says what keeps a workload from getting the floors that it needs.
+func (e *explanation) warnings(x *wire.Component) {
+	if x.PolicyError != "" {
+		e.say("", "Warning: its ScalingPolicy is not valid: %s.", x.PolicyError)
+	}
+	for _, why := range x.NotForecast {
+		e.say("", "%s.", why)
+	}
+	d := x.Decision
+	if d == nil || x.Policy.Mode == schemas.Off {
+		return
 	}
 	if d.Shortage != nil {
 		e.say("", "Warning: %s.", (*schemas.Shortage)(d.Shortage))
@@ -158,7 +192,7 @@ func (e *explanation) nextFloors(x *wire.Component) {
 			for _, m := range d.Moves {
 				floors = append(floors, fmt.Sprintf("%d from %s", m.MinReplicas, m.From.UTC().Format("15:04")))
 			}
-			e.say("", "The planned floors are %s UTC.", strings.Join(floors, ", "))
+			e.say("", "The forecast-based floors are %s UTC.", strings.Join(floors, ", "))
 		}
 		e.say("", "The newest decision expires at %s, unless a run renews it.", stamp(d.Expires))
 		if x.LiveFloor != nil && d.Live != nil {
@@ -178,7 +212,7 @@ func (e *explanation) realTimeFloor(terms *wire.Live, now *wire.LiveFloor, own i
 	e.say("", "Each minute, the controller also computes a real-time floor of up to %s from the latest usage, and the higher of the two floors applies. "+
 		"It adds a pod if that lowers the risk of a bad minute by at least 1 in %.0f.", replicaCount(terms.MaxReplicas), terms.Price)
 	if now.Replicas > 0 {
-		e.say("", "The real-time floor is %s: %s.", replicaCount(now.Replicas), now.Message)
+		e.say("", "The real-time floor is %s. When it was set, %s.", replicaCount(now.Replicas), now.Message)
 		return
 	}
 	if terms.MaxReplicas <= own {
@@ -229,12 +263,17 @@ func (e *explanation) arithmetic(d *wire.Decision, form string) error {
 		t := cli.NewTable(cli.Left("  USAGE"), cli.Right("QUANTILE"), cli.Right("FORECAST"), cli.Left("AT"), cli.Right("REPLICAS"), cli.Left("ONE POD SERVES"))
 		for _, m := range d.Demands {
 			t.Row("  "+cmp.Or(m.Metric, string(m.Resource))+", "+string(m.Statistic), fmt.Sprintf("%g %%", math.Round(1000*m.Level)/10),
-				replicas.Quantity(m.Resource, m.Usage), m.Bucket.UTC().Format("15:04"), strconv.Itoa(int(m.Replicas)), serves(&m))
+				replicas.Quantity(m.Resource, cmp.Or(m.Forecast, m.Usage)), m.Bucket.UTC().Format("15:04"), strconv.Itoa(int(m.Replicas)), serves(&m))
 		}
 		if err := show(cli.Console{Out: e, Width: e.console.Width}, form, t); err != nil {
 			return err
 		}
 		e.say("  ", "QUANTILE is the probability that the usage stays below FORECAST.")
+		for _, m := range d.Demands {
+			if m.Forecast > 0 {
+				e.say("  ", "REPLICAS is computed from the %s of those %s that this floor covers.", replicas.Quantity(m.Resource, m.Usage), replicas.Quantity(m.Resource, m.Forecast))
+			}
+		}
 		for _, text := range origins(d.Demands) {
 			e.say("  ", "%s", text)
 		}
@@ -275,7 +314,7 @@ func (e *explanation) provenance(d *wire.Decision, form string) {
 	}
 	text := "Computing the decision again from its stored inputs gives " + replicaCount(floor) + "."
 	if len(d.Moves) > 1 {
-		text += " That is the highest planned floor until the next decision."
+		text += " That is the highest forecast-based floor until the next decision."
 	}
 	if d.Live != nil {
 		text += " A real-time floor may be higher."

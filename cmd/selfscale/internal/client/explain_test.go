@@ -105,7 +105,7 @@ func TestDecisionsFitATerminal(t *testing.T) {
 	if err := show(cli.Console{Out: &b}, cli.TableOutput, tableOfDecisions(all, cli.TableOutput)); err != nil {
 		t.Fatal(err)
 	}
-	const want = `TIME (UTC)   COMPONENT      PLANNED  REASON            MESSAGE
+	const want = `TIME (UTC)   WORKLOAD       PLANNED  REASON            MESSAGE
 03-09 12:00  prod/shop/web       20  FloorRaised       cpu 5.001 cores at 12:00;
                                                        maxReplicas is 20
 03-09 12:00  prod/shop/web       29  FloorRaised       not written: cpu 5.001
@@ -167,9 +167,9 @@ func TestTheFloorThatHoldsNowIsExplained(t *testing.T) {
 
 func TestALiveFloorIsExplained(t *testing.T) {
 	for want, live := range map[string]wire.LiveFloor{
-		"The real-time floor is 7 replicas: the usage rises.":             {Replicas: 7, Message: "the usage rises"},
-		"There is no real-time floor now: nothing is known.":              {Message: "nothing is known"},
-		"There is no real-time floor now: your own minReplicas is enough": {},
+		"The real-time floor is 7 replicas. When it was set, the usage rose.": {Replicas: 7, Message: "the usage rose"},
+		"There is no real-time floor now: nothing is known.":                  {Message: "nothing is known"},
+		"There is no real-time floor now: your own minReplicas is enough":     {},
 	} {
 		x := wire.Component{
 			Policy: wire.Policy{Mode: schemas.Auto}, LiveFloor: &live,

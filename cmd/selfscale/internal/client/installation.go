@@ -36,86 +36,6 @@ func take[T any](items iter.Seq2[T, error], limit int) (cli.List[T], error) {
 	return all, nil
 }
 
-// Services is selfscale services.
-func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
-	api, err := connect(ctx, o.ServerOptions)
-	if err != nil {
-		return err
-	}
-	defer api.Close()
-	table, none := tableOfComponents, "No workload was found. `selfscale doctor` says what self-scaling looks for."
-	if o.Promotion {
-		o.Mode, table, none = string(schemas.Shadow), tableOfPromotions, "No workload is in mode Shadow."
-	}
-	look := func() (cli.List[wire.Component], error) {
-		return take(api.Components(ctx, client.Query{Mode: o.Mode, Namespace: o.Namespace, Page: largestPage}), 0)
-	}
-	if o.Watch {
-		return watch(ctx, c, o.Output, func() (*cli.Table, error) {
-			all, err := look()
-			return table(all.Items), err
-		})
-	}
-	all, err := look()
-	if err != nil {
-		return err
-	}
-	warnWithheld(c.Log, all.Items...)
-	if status, err := api.Status(ctx); err == nil && !status.Store.OK && status.Store.Since != nil {
-		fmt.Fprintf(c.Log, "Warning: the store has not answered since %s, so floors and reasons may be outdated: %s\n", stamp(*status.Store.Since), status.Store.Message)
-	}
-	if done, err := cli.WriteAnswer(c.Out, o.Output, all); done {
-		return err
-	}
-	if len(all.Items) == 0 {
-		_, err := fmt.Fprintln(c.Out, none)
-		return err
-	}
-	return show(c, o.Output, table(all.Items))
-}
-
-func tableOfComponents(all []wire.Component) *cli.Table {
-	t := cli.NewTable(cli.Left("COMPONENT"), cli.Left("MODE"), cli.Wide(cli.Left("TARGET")),
-		cli.Right("REPLICAS"), cli.Right("FLOOR"), cli.Wide(cli.Left("DECIDED")), cli.Left("REASON"))
-	for i := range all {
-		x := &all[i]
-		target, replicas, floor, reason, decided := "-", "-", "-", "-", "-"
-		if x.Target != nil && x.Target.Name != "" {
-			target = x.Target.Kind + "/" + x.Target.Name
-		}
-		if x.CurrentReplicas != nil {
-			replicas = strconv.Itoa(int(*x.CurrentReplicas))
-		}
-		if d := x.Decision; d != nil {
-			floor, reason, decided = strconv.Itoa(int(floorOf(x))), string(d.Reason), stamp(d.Time)
-			if x.FloorLost {
-				reason += " (not applied)"
-			}
-		}
-		if x.Policy.Mode == schemas.Off { // whatever was decided before
-			reason = string(schemas.NotManaged)
-		}
-		if x.Paused {
-			reason += " (paused)"
-		}
-		t.Row(name(x.ID), string(x.Policy.Mode), target, replicas, floor, decided, reason)
-	}
-	return t
-}
-
-// floorOf returns the present floor of a component with a decision. Older servers do not tell it.
-func floorOf(x *wire.Component) int32 {
-	switch {
-	case x.Policy.Mode == schemas.Off:
-		return x.Policy.MinReplicas
-	case x.Policy.Mode == schemas.Auto && x.AutoscalerMin != nil:
-		return *x.AutoscalerMin
-	case x.Floor != nil:
-		return *x.Floor
-	}
-	return x.Decision.MinReplicas
-}
-
 func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 
 // Manage is selfscale manage.
@@ -188,7 +108,7 @@ func manageComponent(ctx context.Context, api *Connection, id wire.ComponentID, 
 	if paused { // the resulting policy is in mode Off, whatever is set
 		mode = *cmp.Or(p.Settings.Mode, p.Service.Mode, new(schemas.Mode))
 	}
-	return managed(c.Out, "component "+name(p.ID), &o, mode, 0, paused)
+	return managed(c.Out, "workload "+name(p.ID), &o, mode, 0, paused)
 }
 
 func manageService(ctx context.Context, api *Connection, s service, o cli.ManageOptions, patch map[string]any, c cli.Console) error {
@@ -222,7 +142,7 @@ func manageService(ctx context.Context, api *Connection, s service, o cli.Manage
 	if o.Settings.Mode != nil {
 		differ = differing(p, mode)
 	}
-	return managed(c.Out, "service "+service{p.Namespace, p.Service}.String(), &o, mode, differ, paused)
+	return managed(c.Out, "group "+service{p.Namespace, p.Service}.String(), &o, mode, differ, paused)
 }
 
 // patchOf returns the JSON merge patch of the settings that a user has named.
@@ -251,9 +171,9 @@ func managed(w io.Writer, what string, o *cli.ManageOptions, mode schemas.Mode, 
 	switch differ {
 	case 0:
 	case 1:
-		text += "; 1 of its components has a mode of its own"
+		text += "; 1 of its workloads has a mode of its own"
 	default:
-		text += fmt.Sprintf("; %d of its components have a mode of their own", differ)
+		text += fmt.Sprintf("; %d of its workloads have a mode of their own", differ)
 	}
 	if paused {
 		text += ". It is paused, so it gets no floors until you run selfscale resume"
@@ -443,14 +363,14 @@ func Decisions(ctx context.Context, o cli.DecisionsOptions, c cli.Console) error
 
 func tableOfDecisions(all []wire.Decision, form string) *cli.Table {
 	if form != cli.WideOutput {
-		t := cli.NewTable(cli.Left("TIME (UTC)"), cli.Left("COMPONENT"), cli.Right("PLANNED"), cli.Left("REASON"), cli.Left("MESSAGE"))
+		t := cli.NewTable(cli.Left("TIME (UTC)"), cli.Left("WORKLOAD"), cli.Right("PLANNED"), cli.Left("REASON"), cli.Left("MESSAGE"))
 		for i := range all {
 			d := &all[i]
 			t.Row(d.Time.UTC().Format("01-02 15:04"), name(d.Component), strconv.Itoa(int(d.MinReplicas)), string(d.Reason), shortly(d))
 		}
 		return t
 	}
-	t := cli.NewTable(cli.Left("TIME (UTC)"), cli.Left("COMPONENT"), cli.Right("PLANNED"),
+	t := cli.NewTable(cli.Left("TIME (UTC)"), cli.Left("WORKLOAD"), cli.Right("PLANNED"),
 		cli.Left("WRITTEN"), cli.Left("REASON"), cli.Left("RUN"), cli.Left("MESSAGE"))
 	for i := range all {
 		d := &all[i]
@@ -485,5 +405,5 @@ func shortly(d *wire.Decision) string {
 
 // usage says how much of what is forecast, such as "cpu 1.5 cores".
 func usage(m *wire.Demand) string {
-	return cmp.Or(m.Metric, string(m.Resource)) + " " + replicas.Quantity(m.Resource, m.Usage)
+	return cmp.Or(m.Metric, string(m.Resource)) + " " + replicas.Quantity(m.Resource, cmp.Or(m.Forecast, m.Usage))
 }

@@ -79,7 +79,7 @@ func TestManage(t *testing.T) {
 	got, err := ask(t, answers, func(o cli.ServerOptions, c cli.Console) error {
 		return client.Manage(context.Background(), cli.ManageOptions{ServerOptions: o, Namespace: "shop", Service: "cart", Settings: schemas.Settings{Mode: &auto}}, c)
 	})
-	if want := "service shop/cart is in mode Auto; 1 of its components has a mode of its own\n"; err != nil || got != want {
+	if want := "group shop/cart is in mode Auto; 1 of its workloads has a mode of its own\n"; err != nil || got != want {
 		t.Errorf("%q (%v), want %q", got, err, want)
 	}
 }
@@ -136,7 +136,7 @@ func TestAComponentGoesByTheNameOfItsWorkload(t *testing.T) {
 		{"catalog", "shop/store/frontend is in mode Auto", ""},
 		{"store/frontend", "", `"store/frontend" matches 2 workloads: choose one of shop/store/frontend or test/store/frontend`},
 		{"frontend", "", `"frontend" matches 2 workloads: choose one of shop/store/frontend or test/store/frontend`},
-		{"shop/nothing", "", "there is no component shop/nothing: `selfscale services` lists them"},
+		{"shop/nothing", "", "there is no workload shop/nothing: `selfscale workloads` lists them"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			id := schemas.ComponentID{Component: tt.name}

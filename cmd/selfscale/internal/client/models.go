@@ -91,7 +91,7 @@ func ListModels(ctx context.Context, o cli.ModelsOptions, c cli.Console) error {
 	}
 	t := cli.NewTable(
 		cli.Left(""), cli.Right("NUMBER"), cli.Left("RUN"), cli.Left("LEARNED FROM"),
-		cli.Wide(cli.Right("COMPONENTS")), cli.Wide(cli.Right("NETWORKS")),
+		cli.Wide(cli.Right("WORKLOADS")), cli.Wide(cli.Right("NETWORKS")),
 		cli.Right("LOSS"), cli.Wide(cli.Right("BASELINE")), cli.Left("IN USE"), cli.Right("GAIN"), cli.Left("NOTE"),
 	)
 	for _, e := range entries {
@@ -212,7 +212,7 @@ func sideBySide(w io.Writer, all ...detail) error {
 	row("learned from", func(d *detail) string { return days(d.ModelEntry) })
 	row("in use", func(d *detail) string { return inUse(d.ModelEntry) })
 	row("median gain", func(d *detail) string { return medianGain(d.ModelEntry) })
-	row("components", func(d *detail) string { return strconv.Itoa(d.Components) })
+	row("workloads", func(d *detail) string { return strconv.Itoa(d.Components) })
 	row("examples", func(d *detail) string { return strconv.Itoa(d.Examples) })
 	row("training steps", func(d *detail) string { return strconv.Itoa(d.Steps) })
 	row("networks", func(d *detail) string { return fmt.Sprintf("trained in %d of %d shards", d.Networks, d.Shards) })
@@ -330,7 +330,7 @@ func tellRollBack(w io.Writer, o cli.RollbackOptions, done wire.RolledBack) erro
 		is = "would be"
 	}
 	if done.Hold {
-		then = "no training replaces them until you run 'selfscale models rollback' without --hold"
+		then = "no training replaces them until you run 'selfscale models rollback' without --pin"
 	}
 	_, err := fmt.Fprintf(w, "the models of %s %s current from the next inference run on, instead of those of %s (record %d); %s\n", done.Run, is, done.Before, done.Number, then)
 	return err

@@ -51,7 +51,7 @@ func choose(name schemas.ComponentID, all []candidate, home string) (schemas.Com
 	}
 	switch len(found) {
 	case 0:
-		return name, schemas.Errorf(schemas.CodeNotFound, "there is no component %s: `selfscale services` lists them", typed(name))
+		return name, schemas.Errorf(schemas.CodeNotFound, "there is no workload %s: `selfscale workloads` lists them", typed(name))
 	case 1:
 		return found[0].ComponentID, nil
 	}
@@ -118,11 +118,11 @@ func (c *Connection) service(ctx context.Context, namespace, name string) (servi
 	}
 	switch {
 	case len(found) == 0:
-		return asked, schemas.Errorf(schemas.CodeNotFound, "there is no service %s: `selfscale services` lists them", asked)
+		return asked, schemas.Errorf(schemas.CodeNotFound, "there is no group %s: `selfscale workloads` lists them", asked)
 	case len(found) == 1:
 		return found[0], nil
 	case slices.Contains(found, asked):
 		return asked, nil
 	}
-	return asked, schemas.Errorf(schemas.CodeInvalidConfig, "%q matches %d services: choose one of %s with --namespace", name, len(found), several(found))
+	return asked, schemas.Errorf(schemas.CodeInvalidConfig, "%q matches %d groups: choose one of %s with --namespace", name, len(found), several(found))
 }

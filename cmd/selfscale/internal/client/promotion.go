@@ -7,7 +7,7 @@ import (
 
 // tableOfPromotions lists components in mode Shadow, those that are ready for mode Auto first.
 func tableOfPromotions(all []wire.Component) *cli.Table {
-	t := cli.NewTable(cli.Left("COMPONENT"), cli.Left("READY FOR AUTO"), cli.Left("MESSAGE"))
+	t := cli.NewTable(cli.Left("WORKLOAD"), cli.Left("READY FOR AUTO"), cli.Left("MESSAGE"))
 	for _, group := range []string{"yes", "no", "unknown", "already set"} {
 		for i := range all {
 			if ready, why := readiness(&all[i]); ready == group {

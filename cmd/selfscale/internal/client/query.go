@@ -98,11 +98,19 @@ func History(ctx context.Context, o cli.HistoryOptions, c cli.Console) error {
 		return writeUsage(c.Out, *o.Component, o.Resource, rows)
 	}
 	quantity := people(o.Resource)
-	return print(c, o.Output, []column{
+	columns := []column{
 		{key: "time", heading: "TIME (UTC)", left: true, people: minute},
 		{key: "mean", heading: "MEAN", people: quantity},
 		{key: "max", heading: "HIGHEST", people: quantity},
-	}, rows)
+	}
+	if installation, ok := from.(*server); ok && forPeople(o.Output) {
+		scaling := installation.scaling(ctx, s)
+		columns = append(columns, column{heading: "FLOOR"}, column{heading: "PODS"})
+		for i, row := range rows {
+			rows[i] = append(row, scaling[row[0]].floor, scaling[row[0]].pods)
+		}
+	}
+	return print(c, o.Output, columns, rows)
 }
 
 // writeUsage writes the rows of a component, each with a time, a mean and a maximum, as a file of
@@ -145,7 +153,7 @@ func listHistories(c cli.Console, q cli.Query, histories []schemas.History) erro
 	}
 	quantity := people(q.Resource)
 	return print(c, q.Output, []column{
-		{key: "component", heading: "COMPONENT", left: true},
+		{key: "component", heading: "WORKLOAD", left: true},
 		{key: "from", heading: "FROM (UTC)", left: true, people: minute},
 		{key: "to", heading: "TO (UTC)", left: true, people: minute},
 		{key: "measured", heading: "MEASURED", people: percent},
@@ -276,7 +284,7 @@ func listForecasts(c cli.Console, o cli.ForecastOptions, set forecasts.Set) erro
 			byComponent[f.Component] = f
 		}
 	}
-	columns := []column{{key: "component", heading: "COMPONENT", left: true}, {key: "origin", heading: "FROM (UTC)", left: true, wide: true, people: minute}}
+	columns := []column{{key: "component", heading: "WORKLOAD", left: true}, {key: "origin", heading: "FROM (UTC)", left: true, wide: true, people: minute}}
 	for _, l := range o.Levels {
 		c := column{key: "highest" + strings.ToUpper(level(l)), heading: "HIGHEST\n" + strings.ToUpper(level(l)), people: people(o.Resource)}
 		if o.Resource == schemas.CPU { // the unit stands in the heading, so that the table fits a terminal
@@ -332,7 +340,7 @@ func listForecasts(c cli.Console, o cli.ForecastOptions, set forecasts.Set) erro
 // aboutForecasts explains the columns of the list of forecasts.
 const aboutForecasts = "Each quantile, such as P90, is that of the highest mean usage in the next day. " +
 	"REPLICAS is the most that the forecast needs in that day. It also covers short peaks, which -o wide shows. " +
-	"PLANNED is the highest floor that is planned until the next run. selfscale services shows the present floor."
+	"PLANNED is the highest floor that is planned until the next run. selfscale workloads shows the present floor."
 
 // forPeople reports whether an output format is a table.
 func forPeople(form string) bool { return form == cli.TableOutput || form == cli.WideOutput }

@@ -48,7 +48,7 @@ func (s *store) find(ctx context.Context, name schemas.ComponentID) (schemas.Com
 	}
 	id, err := choose(name, all, "")
 	if schemas.CodeOf(err) == schemas.CodeNotFound {
-		err = schemas.Errorf(schemas.CodeInvalidConfig, "store %s has no component %s; without one the command lists them", s.name, typed(name))
+		err = schemas.Errorf(schemas.CodeInvalidConfig, "store %s has no workload %s; without one the command lists them", s.name, typed(name))
 	}
 	return id, err
 }

@@ -37,7 +37,7 @@ func (c *Connection) selected(ctx context.Context, namespace, text string) ([]wi
 		group := service{x.ID.Namespace, x.ID.Service}
 		c.listed[group] = append(c.listed[group], *x)
 		labelled = labelled || x.Labels != nil
-		if selector.Empty() || x.Labels != nil && selector.Matches(labels.Set(x.Labels)) { // unknown labels match nothing
+		if chooses(selector, x) {
 			matches = append(matches, x.ID)
 		} else {
 			partly[serviceID(x.ID)] = true
@@ -45,11 +45,11 @@ func (c *Connection) selected(ctx context.Context, namespace, text string) ([]wi
 	}
 	switch {
 	case len(all.Items) == 0:
-		return nil, schemas.Errorf(schemas.CodeNotFound, "there are no workloads to change: selfscale services lists those of all namespaces")
+		return nil, schemas.Errorf(schemas.CodeNotFound, "there are no workloads to change: selfscale workloads lists those of all namespaces")
 	case len(matches) == 0 && !labelled:
-		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "this server knows no labels, because it is an earlier release or has no cluster: name a service instead")
+		return nil, schemas.Errorf(schemas.CodeInvalidConfig, "this server knows no labels, because it is an earlier release or has no cluster: name a group instead")
 	case len(matches) == 0:
-		return nil, schemas.Errorf(schemas.CodeNotFound, "none of %d workloads matches %q: selfscale services -o yaml shows their labels", len(all.Items), text)
+		return nil, schemas.Errorf(schemas.CodeNotFound, "none of %d workloads matches %q: selfscale workloads -o yaml shows their labels", len(all.Items), text)
 	}
 	for i, id := range matches {
 		if !partly[serviceID(id)] {
@@ -86,9 +86,9 @@ func distinct(ids []wire.ComponentID) []wire.ComponentID {
 // subject names a component or, without the name of one, a service.
 func subject(id wire.ComponentID) string {
 	if id.Component == "" {
-		return "service " + service{id.Namespace, id.Service}.String()
+		return "group " + service{id.Namespace, id.Service}.String()
 	}
-	return "component " + name(id)
+	return "workload " + name(id)
 }
 
 // change is a service or a component in the JSON or YAML output of a command that changes several, or only shows what it would.

@@ -49,8 +49,8 @@ func listing(t *testing.T, components, refused string) (cli.ServerOptions, func(
 func TestADryRunListsWhatMatchesAndChangesNothing(t *testing.T) {
 	auto := schemas.Auto
 	for selector, want := range map[string]string{
-		"tier!=db": "service a/bank\ncomponent a/shop/web\n", // the labels of mail are unknown
-		"":         "service a/bank\nservice a/mail\nservice a/shop\n",
+		"tier!=db": "group a/bank\nworkload a/shop/web\n", // the labels of mail are unknown
+		"":         "group a/bank\ngroup a/mail\ngroup a/shop\n",
 	} {
 		server, changes := listing(t, labelledComponents, "")
 		var out strings.Builder
@@ -67,7 +67,7 @@ func TestOneRefusedChangeStopsNoOther(t *testing.T) {
 	server, changes := listing(t, labelledComponents, "bank")
 	o := cli.ManageOptions{ServerOptions: server, Selector: "tier=web", Settings: schemas.Settings{Mode: &auto}}
 	err := client.Manage(t.Context(), o, cli.Console{Out: new(strings.Builder)})
-	if err == nil || !strings.Contains(err.Error(), "1 of 2 changes have failed, such as that of service a/bank") || len(changes()) != 2 {
+	if err == nil || !strings.Contains(err.Error(), "1 of 2 changes have failed, such as that of group a/bank") || len(changes()) != 2 {
 		t.Errorf("the error is %v, after the changes %v", err, changes())
 	}
 }

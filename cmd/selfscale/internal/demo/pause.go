@@ -15,7 +15,7 @@ func (s Services) Pause(_ context.Context, namespace, service string, paused boo
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if namespace != "" || service != "" && s.policies[service] == nil {
-		return schemas.Errorf(schemas.CodeNotFound, "there is no service %s/%s", namespace, service)
+		return schemas.Errorf(schemas.CodeNotFound, "there is no group %s/%s", namespace, service)
 	}
 	before := s.paused
 	s.paused = slices.DeleteFunc(slices.Clone(before), func(name string) bool { return name == service })

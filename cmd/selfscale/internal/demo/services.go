@@ -8,6 +8,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/api"
 	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/internal/floor"
 	"github.com/self-scaling/self-scaling/internal/policyspec"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
@@ -33,6 +34,10 @@ func (s Services) Components(context.Context) ([]wire.Component, error) {
 		}
 		record := s.read(id)
 		c.ScalingEvent = eventOf(&record)
+		c.Recorded = &wire.RecordedFloors{
+			Own: int32(record.Fields[floor.MinReplicas].Own), Decided: record.Floors,
+			Event: record.Event.Replicas, EventName: record.Event.Name, EventUntil: record.Event.Until,
+		}
 		if policy.Mode == schemas.Shadow {
 			c.LiveFloor = (*wire.LiveFloor)(s.shadows[id])
 		}
@@ -64,7 +69,7 @@ func (s Services) Policy(_ context.Context, namespace, service string) (api.Serv
 	defer s.mu.Unlock()
 	p := s.policies[service]
 	if p == nil || namespace != "" {
-		return api.ServicePolicy{}, schemas.Errorf(schemas.CodeNotFound, "there is no service %s/%s", namespace, service)
+		return api.ServicePolicy{}, schemas.Errorf(schemas.CodeNotFound, "there is no group %s/%s", namespace, service)
 	}
 	return shown(p), nil
 }
@@ -84,7 +89,7 @@ func (s Services) Replace(_ context.Context, policies []api.ServicePolicy) error
 		old := s.policies[wanted.Service]
 		switch {
 		case old == nil || wanted.Namespace != "":
-			return schemas.Errorf(schemas.CodeNotFound, "there is no service %s/%s", wanted.Namespace, wanted.Service)
+			return schemas.Errorf(schemas.CodeNotFound, "there is no group %s/%s", wanted.Namespace, wanted.Service)
 		case old.ResourceVersion != wanted.Version:
 			return schemas.Errorf(schemas.CodeConflict, "the policy of %s has changed since it was read", wanted.Service)
 		}

@@ -178,7 +178,7 @@ func (f *File) Match(components []history.Summary) (found map[schemas.ComponentI
 			list("Without an HPA, because several HPAs fit; a column namespace in the usage says which", fmt.Sprintf("%s (%s, %s)", id, label(targets[0]), label(targets[1])))
 			continue
 		case claims[placed(targets[0], id)] > 1:
-			list("Without an HPA, because it fits several components", id.String())
+			list("Without an HPA, because it fits several workloads", id.String())
 			continue
 		}
 		a := &Autoscaler{f.All.DescribeAs(targets[0], c.Requests, f.metricKind), placed(targets[0], id), 1}

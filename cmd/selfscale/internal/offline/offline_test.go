@@ -61,8 +61,8 @@ func TestTheLargestRisesStandFirst(t *testing.T) {
 	lines := strings.Split(out.String(), "\n")
 	for i, want := range map[int]string{
 		2: "shop/large 9 - - - - - - - FloorRaised", 3: "shop/small 2 - - - - - - - FloorRaised", 4: "shop/quiet-00 1 - - - - - - - FloorKept", 41: "shop/quiet-37 1 - - - - - - - FloorKept",
-		42: "... and 3 more components, all of them in decisions.jsonl",
-		44: "43 components, 1 row, 2026-03-02T00:00:00Z to 2026-03-09T00:00:00Z in intervals of 15m0s; floors are computed as of 2026-03-09T00:00:00Z",
+		42: "... and 3 more workloads, all of them in decisions.jsonl",
+		44: "43 workloads, 1 row, 2026-03-02T00:00:00Z to 2026-03-09T00:00:00Z in intervals of 15m0s; floors are computed as of 2026-03-09T00:00:00Z",
 		45: "FloorKept 40", 46: "FloorRaised 2", 47: "InsufficientData 1",
 	} {
 		if got := strings.Join(strings.Fields(lines[i]), " "); got != want {

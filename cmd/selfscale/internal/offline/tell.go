@@ -86,9 +86,9 @@ func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Resu
 	}
 	var text strings.Builder
 	if n := len(order) - maxRows; n > 0 {
-		fmt.Fprintf(&text, "... and %d more components, all of them in %s\n", n, DecisionsFile)
+		fmt.Fprintf(&text, "... and %d more workloads, all of them in %s\n", n, DecisionsFile)
 	}
-	fmt.Fprintf(&text, "\n%s, %s, %s to %s in intervals of %s; floors are computed as of %s\n", counted(len(order), "component"), counted(int(file.Rows), "row"),
+	fmt.Fprintf(&text, "\n%s, %s, %s to %s in intervals of %s; floors are computed as of %s\n", counted(len(order), "workload"), counted(int(file.Rows), "row"),
 		file.From.Format(time.RFC3339), file.To.Format(time.RFC3339), file.Step, now.Format(time.RFC3339))
 	floors := 0
 	for _, reason := range slices.Sorted(maps.Keys(count)) {
@@ -98,13 +98,13 @@ func tell(w io.Writer, file *history.File, now time.Time, results []runtime.Resu
 		}
 	}
 	if n := count[schemas.NoRequests]; n > 0 {
-		fmt.Fprintf(&text, "%s without requests: state the CPU request of a pod, as in --cpu-request 250m. Memory gets a floor only with a target, such as --memory-percent 70, and a request\n", counted(n, "component"))
+		fmt.Fprintf(&text, "%s without requests: state the CPU request of a pod, as in --cpu-request 250m. Memory gets a floor only with a target, such as --memory-percent 70, and a request\n", counted(n, "workload"))
 	}
 	for _, note := range notes {
 		fmt.Fprintln(&text, note)
 	}
 	if floors == 0 {
-		fmt.Fprintf(&text, "No component has a floor; the decisions and the store are in %s\n", out)
+		fmt.Fprintf(&text, "No workload has a floor; the decisions and the store are in %s\n", out)
 		fmt.Fprintf(&text, "  selfscale history --store %s\n", output.Word(out+"/"+StoreDir))
 	} else {
 		fmt.Fprintf(&text, "Each change of a floor is in %s/%s", out, PlanFile)

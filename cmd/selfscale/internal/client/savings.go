@@ -1,0 +1,163 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/self-scaling/self-scaling/api/client"
+	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/schemas"
+)
+
+// savings is the answer of selfscale savings in JSON and YAML.
+type savings struct {
+	cli.List[wire.SavingsItem]
+	Days   int             `json:"days"`
+	Prices *wire.Prices    `json:"prices,omitempty"`
+	Auto   wire.SavingsSum `json:"auto"`
+	Shadow wire.SavingsSum `json:"shadow"`
+}
+
+// Savings is selfscale savings for groups of workloads.
+func Savings(ctx context.Context, o cli.SavingsOptions, c cli.Console) error {
+	api, err := connect(ctx, o.ServerOptions)
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	all, err := api.Savings(ctx, client.Query{Namespace: o.Namespace, Days: o.Days, Page: largestPage})
+	if err != nil {
+		return err
+	}
+	if all.Loading {
+		fmt.Fprintln(c.Log, "Warning: the server has just started, and has not read the oldest days yet.")
+	}
+	out := savings{List: cli.List[wire.SavingsItem]{Items: all.Items}, Days: o.Days, Prices: all.Prices, Auto: all.Auto, Shadow: all.Shadow}
+	none := "There are no results yet. They appear once a workload has had floors, which takes a day of usage."
+	if o.Selector != "" || o.Attention {
+		chosen, err := api.filtered(ctx, o.Filter, "")
+		if err != nil {
+			return err
+		}
+		out.keep(chosen.Items)
+		if len(chosen.Items) == 0 {
+			none = noWorkload(o.Filter, "")
+		}
+	}
+	if done, err := cli.WriteAnswer(c.Out, o.Output, out); done {
+		return err
+	}
+	if len(out.Items) == 0 {
+		_, err := io.WriteString(c.Out, wrap(none, "", c.LineWidth()))
+		return err
+	}
+	return out.tell(c, o.Output)
+}
+
+// keep leaves the groups of some components, and their totals.
+func (s *savings) keep(components []wire.Component) {
+	groups := map[service]bool{}
+	for i := range components {
+		groups[service{components[i].ID.Namespace, components[i].ID.Service}] = true
+	}
+	s.Items = slices.DeleteFunc(s.Items, func(x wire.SavingsItem) bool { return !groups[service{x.Namespace, x.Service}] })
+	s.Auto, s.Shadow = wire.SavingsSum{}, wire.SavingsSum{}
+	for _, x := range s.Items {
+		if x.Mode == schemas.Auto {
+			s.Auto.Add(x.SavingsSum)
+		} else {
+			s.Shadow.Add(x.SavingsSum)
+		}
+	}
+}
+
+func (s *savings) tell(c cli.Console, form string) error {
+	t := cli.NewTable(slices.Concat([]cli.Column{cli.Left("GROUP"), cli.Left("MODE")}, savingsColumns(s.Prices), []cli.Column{cli.Right("DAYS")})...)
+	row := func(name string, mode schemas.Mode, sum wire.SavingsSum) {
+		t.Row(slices.Concat([]string{name, string(mode)}, savingsCells(sum, s.Prices), []string{strconv.Itoa(sum.KnownDays)})...)
+	}
+	for _, x := range s.Items {
+		row(service{x.Namespace, x.Service}.String(), x.Mode, x.SavingsSum)
+	}
+	t.Rule()
+	var text strings.Builder
+	for _, total := range []wire.SavingsItem{{Mode: schemas.Auto, SavingsSum: s.Auto}, {Mode: schemas.Shadow, SavingsSum: s.Shadow}} {
+		if total.KnownDays > 0 {
+			row("total", total.Mode, total.SavingsSum)
+			text.WriteString(wrap(savedInWords(total.Mode, total.SavingsSum, s.Prices), "", c.LineWidth()))
+		}
+	}
+	if err := show(c, form, t); err != nil {
+		return err
+	}
+	if s.Prices == nil {
+		text.WriteString("To see money, set the Helm value prices.\n")
+	}
+	_, err := io.WriteString(c.Out, "\n"+text.String())
+	return err
+}
+
+// savingsColumns are the columns that [savingsCells] fills.
+func savingsColumns(prices *wire.Prices) []cli.Column {
+	columns := slices.Concat(cli.Pair("BAD MINUTES", cli.Right("ALONE"), cli.Right("WITH")), cli.Pair("REPLICA-HOURS", cli.Right("ALONE"), cli.Right("WITH")))
+	if prices != nil {
+		columns = append(columns, cli.Right(strings.TrimSpace("SAVED "+prices.Currency)))
+	}
+	return columns
+}
+
+func savingsCells(sum wire.SavingsSum, prices *wire.Prices) (cells []string) {
+	for _, x := range []*wire.Comparison{sum.BadMinutes, sum.ReplicaHours} {
+		if x == nil {
+			cells = append(cells, "-", "-")
+		} else {
+			cells = append(cells, hours(x.Alone), hours(x.With))
+		}
+	}
+	switch {
+	case prices == nil:
+		return cells
+	case sum.Cost == nil:
+		return append(cells, "-")
+	}
+	return append(cells, fmt.Sprintf("%.2f", sum.Cost.Saved))
+}
+
+// savedInWords gives the result of the days in one mode in a sentence.
+func savedInWords(mode schemas.Mode, sum wire.SavingsSum, prices *wire.Prices) string {
+	verb := "had"
+	if mode == schemas.Shadow {
+		verb = "would have had"
+	}
+	text := fmt.Sprintf("On %s in mode %s, self-scaling %s %s and %s than the autoscalers alone", replicas.Count(int32(sum.KnownDays), "day"), mode, verb,
+		fewerOrMore(sum.BadMinutes, "bad minutes"), fewerOrMore(sum.ReplicaHours, "replica-hours"))
+	if prices == nil || sum.Cost == nil {
+		return text + "."
+	}
+	amount, result := sum.Cost.Saved, "a saving"
+	if amount < 0 {
+		amount, result = -amount, "an extra cost"
+	}
+	money := func(amount float64) string { return strings.TrimSpace(fmt.Sprintf("%.2f %s", amount, prices.Currency)) }
+	text += fmt.Sprintf(", which is %s of %s", result, money(amount))
+	if month := sum.CostPerMonth; month != nil && month.Saved*sum.Cost.Saved > 0 {
+		text += ", or " + money(math.Abs(month.Saved)) + " a month"
+	}
+	return text + "."
+}
+
+func fewerOrMore(x *wire.Comparison, things string) string {
+	saved := cmp.Or(x, &wire.Comparison{}).Saved
+	if saved < 0 {
+		return hours(-saved) + " more " + things
+	}
+	return hours(saved) + " fewer " + things
+}
