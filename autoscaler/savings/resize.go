@@ -33,6 +33,7 @@ func (s *Saving) Resize(size *Size, from, to time.Time, price tuning.Price) erro
 		s.Advice.Floors, s.Advice.Text, s.Recommended = true, switchToAuto, *floors
 	}
 	s.Withheld, s.Instead = nil, ""
+	s.Advised = s.unbounded
 	s.Advice.Text = s.text(size.workload, s.Advice.Text)
 	return nil
 }

@@ -90,6 +90,8 @@ type Saving struct {
 	LargerBudget *schemas.LargerBudget
 	// Morning is the worst time under the workload's own autoscaler.
 	Morning Morning
+
+	unbounded replay.Totals // Advised without the bounds of the advice
 }
 
 // Of returns what the days between two UTC midnights come to. The week before the first day
@@ -172,6 +174,7 @@ func (s *search) compared(days []tuning.Day, tuned []replay.Totals) *Saving {
 			out.HighestTarget = max(out.HighestTarget, best.Target)
 		}
 	}
+	out.unbounded = out.Advised
 	out.Recommended = out.Today
 	out.Applied = out.Floors
 	if w.Borrows() {

@@ -180,9 +180,9 @@ func (r *Report) conclusion() []string {
 	return lines
 }
 
-// monthly says the money that the recommendations save or cost, or is "" without prices.
+// monthly says the money that the recommendations save or cost, or is "" without prices or results.
 func (r *Report) monthly() string {
-	if !r.Priced {
+	if !r.Priced || r.Total.Today.ReplicaHours == 0 {
 		return ""
 	}
 	today, then := r.Total.Today.CostPerMonth, r.Total.Recommended.CostPerMonth

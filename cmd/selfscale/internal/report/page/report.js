@@ -25,7 +25,7 @@
     const bad = change(of.badMinutes, today.badMinutes), paid = change(cost(of), cost(today));
     return node('div', {}, node('dt', {}, label), node('dd', {},
       node('b', {}, minutes(of.badMinutes)),
-      of === today ? '' : node('span', {class: colour(bad)}, signed(bad)), node('br'),
+      of === today ? '' : node('span', {class: colour(of.badMinutes - today.badMinutes)}, today.badMinutes < few ? `instead of ${today.badMinutes}` : signed(bad)), node('br'),
       `${amount(cost(of))} ${unit}`, of === today ? '' : node('span', {class: colour(paid)}, ` (${signed(paid)})`)));
   }
 
