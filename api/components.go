@@ -167,6 +167,10 @@ func (s *Server) getComponent(ctx context.Context, has wire.Conditional, at plac
 	if ok && r.known.components[i].Policy.Mode != schemas.Off {
 		body = splice(body, "plan", plan.Body)
 	}
+	if e := s.config.View.Evidence(id); e != nil {
+		evidence, _ := json.Marshal(e) // it was read from JSON
+		body = splice(body, "evidence", evidence)
+	}
 	return s.answer(has, body, strings.Trim(tagOf(body), `"`)), nil
 }
 

@@ -96,12 +96,22 @@ func (s *Server) getSavingsCSV(ctx context.Context, in *SavingsChoice) (*csvOutp
 		rows[0] = append(rows[0], m.name, m.name+"_alone", m.name+"_saved")
 	}
 	rows[0] = append(rows[0], "cost_per_month", "cost_per_month_alone", "cost_per_month_saved", "currency")
+	withSLO := all.Auto.SLO != nil || all.Shadow.SLO != nil
+	if withSLO {
+		rows[0] = append(rows[0], "slo_missed_minutes", "slo_known_minutes")
+	}
 	for _, x := range all.Items {
 		row := []string{cell(x.Namespace), cell(x.Service), string(x.Mode), all.From.Format(time.DateOnly), strconv.Itoa(x.KnownDays), strconv.FormatBool(x.Incomplete)}
 		for _, m := range savedMeasures {
 			row = append(row, comparisonCells(m.of(&x.SavingsSum))...)
 		}
-		rows = append(rows, slices.Concat(row, comparisonCells(x.CostPerMonth), []string{cell(s.config.Prices.Currency)}))
+		row = slices.Concat(row, comparisonCells(x.CostPerMonth), []string{cell(s.config.Prices.Currency)})
+		if x.SLO != nil {
+			row = append(row, strconv.Itoa(x.SLO.Missed), strconv.Itoa(x.SLO.Known))
+		} else if withSLO {
+			row = append(row, "", "")
+		}
+		rows = append(rows, row)
 	}
 	var b bytes.Buffer
 	if err := csv.NewWriter(&b).WriteAll(rows); err != nil {

@@ -110,3 +110,29 @@ prod,shop,Auto,FROM,7,false,28,140,112,756,700,-56,126,84,-42,,,,,,,
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestWhatAnSLOShows(t *testing.T) {
+	w := apitest.New(t, []schemas.ComponentID{pay, web})
+	evidence := &schemas.Evidence{Minutes: 900, Missed: 7, Capacity: 85, Bins: []schemas.UsageBin{{From: 85, To: 90, Minutes: 9, Missed: 7}}}
+	table := daily.Table{Day: apitest.Now.Truncate(aDay).Add(-aDay), Components: []daily.Component{
+		{ID: pay, Balance: &daily.Balance{}}, {ID: web, Balance: &daily.Balance{SLOMinutes: 900, SLOMissed: 7}, Evidence: evidence},
+	}}
+	if err := daily.Write(t.Context(), w.Store, "1.0.0", table); err != nil {
+		t.Fatal(err)
+	}
+	w.Refresh(t)
+	want := wire.SLOMinutes{Known: 900, Missed: 7}
+	if got := read[wire.Savings](t, w, "/v1/savings"); got.Items[0].SLO != nil || got.Auto.SLO == nil || *got.Auto.SLO != want {
+		t.Errorf("the savings have %v without an SLO, and %v in all", got.Items[0].SLO, got.Auto.SLO)
+	}
+	if got := read[wire.Balance](t, w, "/v1/balance"); got.Days[0].Auto.SLO != want || got.Components[1].SLO != want {
+		t.Errorf("the balance is %+v", got)
+	}
+	lines := strings.Fields(do(t, w, call{method: "GET", path: "/v1/savings.csv"}).body)
+	if !strings.HasSuffix(lines[0], ",slo_missed_minutes,slo_known_minutes") || !strings.HasSuffix(lines[1], ",,") || !strings.HasSuffix(lines[2], ",7,900") {
+		t.Errorf("the file has the lines %q", lines)
+	}
+	if diff := cmp.Diff(evidence, read[wire.Component](t, w, "/v1/components/"+web.String()).Evidence); diff != "" {
+		t.Errorf("the evidence (-want +got):\n%s", diff)
+	}
+}

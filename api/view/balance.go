@@ -110,6 +110,8 @@ func add(s *wire.BalanceSum, b *daily.Balance) {
 	s.ShortMinutes += b.With.Short
 	s.ShortMinutesAlone += b.Alone.Short
 	s.AvoidedMinutes += b.Alone.Short - b.With.Short
+	s.SLO.Known += b.SLOMinutes
+	s.SLO.Missed += b.SLOMissed
 	s.Peaks += b.Peaks
 	s.CoveredPeaks += b.Covered
 	s.ReplicaHours += b.With.Hours
@@ -135,7 +137,7 @@ func encodeBalance(id schemas.ComponentID, b *daily.Balance) wire.ComponentBalan
 	w := wire.ComponentBalance{
 		Component: wire.ComponentID(id), Shadow: b.Shadow, Minutes: b.Minutes,
 		ShortMinutes: b.With.Short, ShortMinutesAlone: b.Alone.Short,
-		Peaks: b.Peaks, CoveredPeaks: b.Covered,
+		Peaks: b.Peaks, CoveredPeaks: b.Covered, SLO: wire.SLOMinutes{Known: b.SLOMinutes, Missed: b.SLOMissed},
 		ReplicaHours: hundredths(b.With.Hours), ReplicaHoursAlone: hundredths(b.Alone.Hours),
 	}
 	if b.Minutes > 0 {

@@ -20,6 +20,16 @@ type realised struct {
 	points     []wire.AccuracyPoint     // ascending
 	components []wire.ComponentAccuracy // of the newest point, in order
 	balances   []balanceDay             // ascending
+
+	evidence map[schemas.ComponentID]*schemas.Evidence // of the newest table
+}
+
+// Evidence returns what the SLO of a component has shown up to the last night, or nil.
+func (v *View) Evidence(id schemas.ComponentID) *schemas.Evidence {
+	if r := v.current.Load().realised; r != nil {
+		return r.evidence[id]
+	}
+	return nil
 }
 
 // Number returns the number of the newest table's head, 0 for none.
@@ -48,6 +58,12 @@ func (v *View) loadRealised(ctx context.Context, newest artifact.Head) (*realise
 		}
 		if err == nil {
 			day, before = table.Day, *r
+		}
+		r.evidence = map[schemas.ComponentID]*schemas.Evidence{}
+		for _, c := range table.Components {
+			if c.Evidence != nil {
+				r.evidence[c.ID] = c.Evidence
+			}
 		}
 		all := componentsOf(table)
 		if p, ok := point(table.Day, all); ok {

@@ -42,6 +42,8 @@ type savedRow struct {
 	old         bool   // recorded without starts and requests
 	minutes     uint16 // of the day, that are known of one of its components
 	with, alone [measures]float32
+
+	sloMinutes, sloMissed int32
 }
 
 type savedDay struct {
@@ -114,6 +116,8 @@ func (v *View) savedOf(d balanceDay) savedDay {
 		row.minutes = max(row.minutes, uint16(cmp.Or(b.Minutes, minutesADay)))
 		add(&row.with, b.With, starts.With)
 		add(&row.alone, b.Alone, starts.Alone)
+		row.sloMinutes += int32(b.SLOMinutes)
+		row.sloMissed += int32(b.SLOMissed)
 	}
 	return savedDay{d.day, slices.Clone(rows)}
 }
@@ -200,6 +204,7 @@ type byMode struct{ auto, shadow tally }
 // tally adds up rows, which come in the order of their days.
 type tally struct {
 	with, alone [measures]float64
+	slo         wire.SLOMinutes
 	days        int
 	last        time.Time
 	old, whole  bool // there are rows without starts and requests, and rows with them
@@ -221,6 +226,8 @@ func (b *byMode) add(r *savedRow, day time.Time) {
 		t.lastMinutes += more
 	}
 	t.old, t.whole = t.old || r.old, t.whole || !r.old
+	t.slo.Known += int(r.sloMinutes)
+	t.slo.Missed += int(r.sloMissed)
 	for m := range measures {
 		t.with[m] += float64(r.with[m])
 		t.alone[m] += float64(r.alone[m])
@@ -231,6 +238,9 @@ func (t *tally) sum(p *wire.Prices) wire.SavingsSum {
 	s := wire.SavingsSum{KnownDays: t.days, Incomplete: t.old}
 	if t.days > 0 {
 		s.BadMinutes, s.ReplicaHours = comparison(t.with[badMinutes], t.alone[badMinutes]), comparison(t.with[replicaHours], t.alone[replicaHours])
+	}
+	if slo := t.slo; slo.Known > 0 {
+		s.SLO = &slo
 	}
 	if t.whole {
 		s.PodStarts = comparison(t.with[podStarts], t.alone[podStarts])

@@ -21,16 +21,17 @@ type BalanceDay struct {
 
 // BalanceSum adds up components.
 type BalanceSum struct {
-	Components        int     `json:"components" doc:"The number of workloads that have results for the day. If it is 0, ignore the other numbers"`
-	ShortMinutes      int     `json:"shortMinutes" doc:"The number of bad minutes with self-scaling. In a bad minute, the load is more than the Ready pods can serve"`
-	ShortMinutesAlone int     `json:"shortMinutesAlone" doc:"The number of bad minutes with the autoscaler alone"`
-	AvoidedMinutes    int     `json:"avoidedMinutes" doc:"shortMinutesAlone - shortMinutes. It is below 0 if self-scaling has made it worse"`
-	Peaks             int     `json:"peaks" doc:"The number of periods with bad minutes, with self-scaling or with the autoscaler alone"`
-	CoveredPeaks      int     `json:"coveredPeaks" doc:"The number of those periods that have no bad minute with self-scaling"`
-	ReplicaHours      float64 `json:"replicaHours" doc:"The replica-hours with self-scaling. A replica-hour is one pod for one hour"`
-	ReplicaHoursAlone float64 `json:"replicaHoursAlone" doc:"The replica-hours with the autoscaler alone"`
-	SpentHours        float64 `json:"spentHours" doc:"The extra replica-hours of the minutes in which self-scaling has more pods than the autoscaler alone. The sum never falls during a day"`
-	SavedHours        float64 `json:"savedHours" doc:"The saved replica-hours of the minutes in which self-scaling has fewer pods than the autoscaler alone"`
+	Components        int        `json:"components" doc:"The number of workloads that have results for the day. If it is 0, ignore the other numbers"`
+	ShortMinutes      int        `json:"shortMinutes" doc:"The number of bad minutes with self-scaling. In a bad minute, the load is more than the Ready pods can serve"`
+	ShortMinutesAlone int        `json:"shortMinutesAlone" doc:"The number of bad minutes with the autoscaler alone"`
+	AvoidedMinutes    int        `json:"avoidedMinutes" doc:"shortMinutesAlone - shortMinutes. It is below 0 if self-scaling has made it worse"`
+	SLO               SLOMinutes `json:"slo,omitzero" required:"false" doc:"The minutes in which an SLO was really missed; absent if no SLO has an answer"`
+	Peaks             int        `json:"peaks" doc:"The number of periods with bad minutes, with self-scaling or with the autoscaler alone"`
+	CoveredPeaks      int        `json:"coveredPeaks" doc:"The number of those periods that have no bad minute with self-scaling"`
+	ReplicaHours      float64    `json:"replicaHours" doc:"The replica-hours with self-scaling. A replica-hour is one pod for one hour"`
+	ReplicaHoursAlone float64    `json:"replicaHoursAlone" doc:"The replica-hours with the autoscaler alone"`
+	SpentHours        float64    `json:"spentHours" doc:"The extra replica-hours of the minutes in which self-scaling has more pods than the autoscaler alone. The sum never falls during a day"`
+	SavedHours        float64    `json:"savedHours" doc:"The saved replica-hours of the minutes in which self-scaling has fewer pods than the autoscaler alone"`
 }
 
 // ComponentBalance is one day of one component.
@@ -40,6 +41,7 @@ type ComponentBalance struct {
 	Minutes           int          `json:"minutes" doc:"The number of minutes that are known. The others do not count"`
 	ShortMinutes      int          `json:"shortMinutes" doc:"The number of bad minutes with self-scaling. In a bad minute, the load is more than the Ready pods can serve"`
 	ShortMinutesAlone int          `json:"shortMinutesAlone" doc:"The number of bad minutes with the autoscaler alone"`
+	SLO               SLOMinutes   `json:"slo,omitzero" required:"false" doc:"The minutes in which its SLO was really missed; absent if that has no answer"`
 	Peaks             int          `json:"peaks" doc:"The number of periods with bad minutes, with self-scaling or with the autoscaler alone"`
 	CoveredPeaks      int          `json:"coveredPeaks" doc:"The number of those periods that have no bad minute with self-scaling"`
 	ReplicaHours      float64      `json:"replicaHours" doc:"The replica-hours with self-scaling. A replica-hour is one pod for one hour"`

@@ -55,6 +55,8 @@ type Component struct {
 	ForecastAt   *time.Time `json:"forecastAt,omitempty" doc:"The time of the newest forecast"`
 	Decision     *Decision  `json:"decision,omitempty" doc:"The newest decision. In a list, it has no policy, histories, mixtures, demands and clamps"`
 
+	Evidence *schemas.Evidence `json:"evidence,omitempty" doc:"What its SLO has shown about its pods up to the last night; absent without an SLO, and in a list"`
+
 	NextRise *Rise    `json:"nextRise,omitempty" doc:"The largest rise of the floor in the next day, as forecast; absent if there is none"`
 	Plan     *Plan    `json:"plan,omitempty" doc:"The floors of the next day, as forecast; absent in a list"`
 	Error    *float64 `json:"error,omitempty" doc:"The mean absolute error of the forecasts, divided by that of repeating the day before, so below 1 is better. With several resources, it is the highest ratio. Absent if it is unknown"`

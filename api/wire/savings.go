@@ -50,6 +50,7 @@ type SavingsItem struct {
 type SavingsSum struct {
 	KnownDays    int         `json:"knownDays" doc:"The number of days that have results"`
 	BadMinutes   *Comparison `json:"badMinutes,omitempty" doc:"The number of minutes in which the load of a workload is more than its Ready pods can serve"`
+	SLO          *SLOMinutes `json:"slo,omitempty" doc:"The minutes in which an SLO was really missed; absent if no SLO has an answer"`
 	ReplicaHours *Comparison `json:"replicaHours,omitempty" doc:"The replica-hours. A replica-hour is one pod for one hour"`
 	PodStarts    *Comparison `json:"podStarts,omitempty" doc:"The number of pod starts, counted as the increases of the number of pods from one minute to the next"`
 	Cost         *Comparison `json:"cost,omitempty" doc:"The price of what the pods request; absent without prices"`
@@ -69,6 +70,7 @@ func (s *SavingsSum) Add(other SavingsSum) {
 	s.KnownDays = max(s.KnownDays, other.KnownDays)
 	s.Incomplete = s.Incomplete || other.Incomplete
 	s.BadMinutes = s.BadMinutes.plus(other.BadMinutes)
+	s.SLO = s.SLO.plus(other.SLO)
 	s.ReplicaHours = s.ReplicaHours.plus(other.ReplicaHours)
 	s.PodStarts = s.PodStarts.plus(other.PodStarts)
 	s.Cost = s.Cost.plus(other.Cost)
@@ -81,4 +83,18 @@ func (c *Comparison) plus(other *Comparison) *Comparison {
 		return cmp.Or(c, other)
 	}
 	return &Comparison{With: c.With + other.With, Alone: c.Alone + other.Alone, Saved: c.Saved + other.Saved}
+}
+
+// SLOMinutes counts the answers of SLOs. They are observed, in either mode, and not simulated.
+type SLOMinutes struct {
+	Known  int `json:"known" doc:"The number of minutes in which the SLO of a workload has an answer"`
+	Missed int `json:"missed" doc:"The number of those minutes in which it was missed"`
+}
+
+// plus returns the sum of two counts, of which either may be unknown.
+func (m *SLOMinutes) plus(other *SLOMinutes) *SLOMinutes {
+	if m == nil || other == nil {
+		return cmp.Or(m, other)
+	}
+	return &SLOMinutes{Known: m.Known + other.Known, Missed: m.Missed + other.Missed}
 }

@@ -68,3 +68,15 @@ func TestAReplayHasTheCPUOfStartingPods(t *testing.T) {
 		t.Errorf("a start takes %v cores, and the replay has %.0f replica-hours; want 3 and %.0f", w.StartCPU, replayed.ReplicaHours(), truth.ReplicaHours())
 	}
 }
+
+func TestACeilingIsRememberedUntilPodsExceedIt(t *testing.T) {
+	setup := &schemas.Setup{MinReplicas: 1, MaxReplicas: 9, Requests: schemas.Requests{schemas.CPU: 1}, Utilization: map[schemas.Resource]float64{schemas.CPU: .4}}
+	p := schemas.DefaultPolicy()
+	p.CPUCeiling = .5
+	for cores, want := range map[float64]float64{.3: .5, .6: 0} {
+		w, err := replay.Describe(setup, p, replay.Usage{CPU: []float64{cores, cores, cores}, Ready: []float64{1, 1, 1}})
+		if err != nil || w.CPULimit != want {
+			t.Errorf("pods that use %g cores have the limit %g, %v; want %g", cores, w.CPULimit, err, want)
+		}
+	}
+}

@@ -134,7 +134,7 @@ func (h *History) measureCapacity(e, before *schemas.Evidence, fair []point) {
 // held returns the highest usage at which the SLO was met as often as at any other, in some minutes of several hours.
 func held(fair []point, background float64) int32 {
 	const minutes, hours = 20, 3
-	hottest := slices.SortedStableFunc(slices.Values(fair), func(a, b point) int { return cmp.Compare(b.usage, a.usage) })
+	hottest := highestFirst(fair, func(p point) float64 { return p.usage })
 	tolerated := min(1+int(2*minutes*background), minutes/2)
 	for i := minutes; i <= len(hottest); i++ {
 		if some := hottest[i-minutes : i]; countMissed(some) <= tolerated && distinct(some, point.hour) >= hours {

@@ -69,7 +69,13 @@ func overload(all []point, cool float64) float64 {
 
 // byLoad returns the points with the highest load first.
 func byLoad(points []point) []point {
-	return slices.SortedStableFunc(slices.Values(points), func(a, b point) int { return cmp.Compare(b.load, a.load) })
+	return highestFirst(points, func(p point) float64 { return p.load })
+}
+
+func highestFirst(points []point, by func(point) float64) []point {
+	out := slices.Clone(points)
+	slices.SortFunc(out, func(a, b point) int { return cmp.Or(cmp.Compare(by(b), by(a)), a.minute-b.minute) })
+	return out
 }
 
 // usualMisses returns [schemas.Evidence.Usual]. The two worst days do not count: one bad release may span them.

@@ -16,6 +16,7 @@ import {Ago, Empty, Fact, Heading, Loaded, Missing} from '../ui.js';
 import {Charts, ranges, useHistory} from './course.js';
 import {DecisionTable} from './decisions.js';
 import {Edit} from './edit.js';
+import {Evidence} from './evidence.js';
 import {EarlierFloors, Floor} from './floors.js';
 
 export function Component({id}) {
@@ -53,6 +54,7 @@ export function Component({id}) {
         ${words.acceptable(c) && html` <button type="button" class="bare" onClick=${() => choose({edit: 'tuning'})}>Let self-scaling tune this HPA</button>`}</p>`}
       ${chosen.edit && html`<${Edit} c=${c} tune=${chosen.edit === 'tuning' && words.acceptable(c)} changed=${refresh} close=${() => choose({edit: ''})} />`}`}<//>
     <${Charts} id=${id} history=${history} c=${c} range=${range} setRange=${r => choose({range: String(r)})} resource=${chosen.resource || (c?.decision?.demands?.some(x => x.resource === 'custom') ? 'custom' : 'cpu')} setResource=${r => choose({resource: r})} />
+    ${c && html`<${Evidence} c=${c} />`}
     <div class="columns">
       <section class="card" aria-labelledby="about">
         <h2 id="about">About this workload</h2>
@@ -102,7 +104,7 @@ function Facts({c}) {
     <${Fact} name="Budget" title=${settings.budget}>at most <span class="num">${words.budget(p)} %</span> more replica-hours <span class="sub">than the autoscaler alone</span><//>
     <${Fact} name="Autoscaler">${format.autoscaler(c.autoscaler) || 'none'}${c.owned && html` <span class="sub">created by self-scaling</span>`}${c.target?.name && html` <span class="sub">scales ${c.target.kind}/${c.target.name}</span>`}<//>
     <${Fact} name="CPU target" title=${settings.cpuUtilization}>${format.percent(p.cpuUtilization)} of a pod's request <span class="sub">${targetSource(p)}</span><//>
-    ${p.capacity && html`<${Fact} name="Capacity of a pod" title=${settings.peakUtilization}>${p.capacity}<//>`}
+    ${p.capacity && html`<${Fact} name="Capacity of a pod" title=${settings.peakUtilization}>${c.decision?.slo ? c.decision.policy.capacity : p.capacity}<//>`}
     <${Fact} name="Lead time" title=${settings.leadTime}>${format.span((format.seconds(p.leadTime) ?? NaN) * 1000)} <span class="sub">until a new pod is Ready</span><//>
     <${Fact} name="Newest usage data"><${Ago} at=${c.samplesUntil} /><//>
   </dl>`;

@@ -58,7 +58,8 @@ export function Change({of, measure: m}) {
   if (!c) return html`<span class="unknown">unknown</span>`;
   const amount = m.write(Math.abs(c.saved));
   return html`<div>${amount === m.write(0) ? html`<b>the same</b>` : html`<b class=${`num ${c.saved < 0 ? 'loss' : ''}`}>${amount} ${c.saved < 0 ? m.more : m.less}</b>`}
-    <span class="sub num">${m.write(c.with)} instead of ${m.write(c.alone)}</span></div>`;
+    <span class="sub num">${m.write(c.with)} instead of ${m.write(c.alone)}</span>
+    ${m.value === 'badMinutes' && of.slo && html`<span class="sub num">SLO missed in ${whole(of.slo.missed)} of ${whole(of.slo.known)} minutes</span>`}</div>`;
 }
 
 function Totals({data}) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -86,9 +87,14 @@ type balance struct {
 }
 
 func tellBalance(c cli.Console, form string, b *wire.Balance, missed bool) error {
-	t := cli.NewTable(cli.Left("\nDAY"), cli.Left("\nMODE"), cli.Right("\nWORKLOADS"),
+	columns := []cli.Column{cli.Left("\nDAY"), cli.Left("\nMODE"), cli.Right("\nWORKLOADS"),
 		cli.Right("BAD MINUTES\nHPA ALONE"), cli.Right("SELF-\nSCALING"),
-		cli.Right("REPLICA-HOURS\nHPA ALONE"), cli.Right("SELF-\nSCALING"))
+		cli.Right("REPLICA-HOURS\nHPA ALONE"), cli.Right("SELF-\nSCALING")}
+	withSLO := slices.ContainsFunc(b.Days, func(d wire.BalanceDay) bool { return d.Auto.SLO.Known+d.Shadow.SLO.Known > 0 })
+	if withSLO {
+		columns = slices.Insert(columns, 5, cli.Right("SLO\nMISSED"))
+	}
+	t := cli.NewTable(columns...)
 	known := 0
 	for i := range b.Days {
 		day := &b.Days[i]
@@ -100,8 +106,12 @@ func tellBalance(c cli.Console, form string, b *wire.Balance, missed bool) error
 				continue
 			}
 			known++
-			t.Row(day.Day.UTC().Format("2006-01-02"), string(s.mode), strconv.Itoa(s.sum.Components),
-				strconv.Itoa(s.sum.ShortMinutesAlone), strconv.Itoa(s.sum.ShortMinutes), hours(s.sum.ReplicaHoursAlone), hours(s.sum.ReplicaHours))
+			cells := []string{day.Day.UTC().Format("2006-01-02"), string(s.mode), strconv.Itoa(s.sum.Components),
+				strconv.Itoa(s.sum.ShortMinutesAlone), strconv.Itoa(s.sum.ShortMinutes), hours(s.sum.ReplicaHoursAlone), hours(s.sum.ReplicaHours)}
+			if withSLO {
+				cells = slices.Insert(cells, 5, missedMinutes(s.sum.SLO))
+			}
+			t.Row(cells...)
 		}
 	}
 	if known == 0 {
@@ -146,3 +156,10 @@ func headline(day *wire.BalanceDay) string {
 }
 
 func hours(h float64) string { return strconv.FormatFloat(h, 'f', 0, 64) }
+
+func missedMinutes(m wire.SLOMinutes) string {
+	if m.Known == 0 {
+		return "unknown"
+	}
+	return strconv.Itoa(m.Missed)
+}

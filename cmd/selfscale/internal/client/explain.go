@@ -154,6 +154,9 @@ func (e *explanation) warnings(x *wire.Component) {
 	if d.Budget != nil && d.Budget.Message != "" {
 		e.say("", "Warning: %s", d.Budget.Message)
 	}
+	if d.SLO != nil && d.SLO.Warning != "" {
+		e.say("", "Warning: %s.", d.SLO.Warning)
+	}
 }
 
 // floorState compares the floor of a workload that has a decision with the user's own minReplicas.
@@ -232,7 +235,9 @@ func (e *explanation) decision(x *wire.Component) {
 		e.say("", "The newest decision is from %s:", stamp(d.Time))
 	}
 	e.say("  ", "%s: %s.", d.Reason, d.Message)
-	if d.Policy != nil && d.Policy.Capacity != "" && d.Formula != string(schemas.FormulaClassic) && x.Requests[string(schemas.CPU)] > 0 {
+	if d.SLO != nil {
+		e.say("  ", "%s", d.SLO.Message)
+	} else if d.Policy != nil && d.Policy.Capacity != "" && d.Formula != string(schemas.FormulaClassic) && x.Requests[string(schemas.CPU)] > 0 {
 		e.say("  ", "A pod is assumed to serve a CPU usage of %s.", d.Policy.Capacity)
 	}
 	if d.Replay != "" {
@@ -344,7 +349,7 @@ func origins(demands []wire.Demand) []string {
 		if m.Statistic == schemas.Peak {
 			term = "capacity"
 		}
-		if from == schemas.FromPolicy || from == schemas.FromTarget || from == schemas.FromLimit {
+		if !strings.Contains(from, "/") { // no name of an autoscaler
 			from = "the " + from
 		}
 		if text := fmt.Sprintf("The %s of %.0f %% for %s comes from %s.", term, 100*m.Utilization, m.Resource, from); !slices.Contains(all, text) {
