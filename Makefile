@@ -191,6 +191,9 @@ test-crossing: ## cross modes, events, pauses, restarts and refusals at random, 
 test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (about 20 minutes)
 	$(MAKE) test-closed-loop LOOP='-mixtures 200'
 
+test-slo: ## measure the setting slo in the closed loop, on the demo's workloads and on 40 mixtures (about 40 minutes)
+	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWith(SLO|Mixtures$$)' ./cmd/selfscale/internal/serve -args -slo 1 -long -with-slo -mixtures 40 $(LOOP)
+
 test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Prometheus (at most 2 hours)
 	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH"; cd test/report && $(GO) test -count=1 -timeout 2h -tags report -v . -args -workloads '$(or $(WORKLOADS),25)'
 

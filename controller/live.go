@@ -35,7 +35,7 @@ func (c *Controller) live(ctx context.Context, now time.Time) error {
 	if !f.known {
 		return nil // the floors of the controller before stay for now
 	}
-	c.findPlateaus(f.decisions, now)
+	c.findPlateaus(ctx, f.decisions, now)
 	followers := map[schemas.ComponentID]*follower{}
 	floors, shadows := map[schemas.ComponentID]schemas.LiveFloor{}, map[schemas.ComponentID]schemas.LiveFloor{}
 	recent, blind := c.followed(ctx, f.decisions, now), 0

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"sync/atomic"
@@ -25,13 +26,13 @@ type plateau struct {
 }
 
 // findPlateaus has the task guard restore the target of pods that have gone flat. That task tries until it
-// succeeds, or until there is a newer decision.
-func (c *Controller) findPlateaus(decisions map[schemas.ComponentID]*schemas.Decision, now time.Time) {
+// succeeds, or until there is a newer decision. Pods that meet their SLO are not stuck, however flat their usage is.
+func (c *Controller) findPlateaus(ctx context.Context, decisions map[schemas.ComponentID]*schemas.Decision, now time.Time) {
 	usage, ok := c.config.Usage.(Utilization)
 	if !ok {
 		return
 	}
-	found, news := map[schemas.ComponentID]*plateau{}, false
+	found, flat := map[schemas.ComponentID]*plateau{}, map[schemas.ComponentID]*plateau{}
 	for id, d := range decisions {
 		if d.Policy.TunedTarget == 0 || !d.Applied || !now.Before(d.Expires) {
 			continue
@@ -39,11 +40,17 @@ func (c *Controller) findPlateaus(decisions map[schemas.ComponentID]*schemas.Dec
 		if p := c.plateauUnder(d); p != nil {
 			found[id] = p
 		} else if share, ok := live.Plateau(&d.Policy, usage.RecentUtilization(id)); ok {
-			found[id], news = &plateau{decided: d.Time, share: share}, true
+			flat[id] = &plateau{decided: d.Time, share: share}
 		}
 	}
+	for id, missed := range c.missingSLO(ctx, decisions, now, func(d *schemas.Decision) bool { return flat[d.Component] != nil }) {
+		if !missed {
+			delete(flat, id)
+		}
+	}
+	maps.Copy(found, flat)
 	c.plateaus.Store(&found)
-	if news {
+	if len(flat) > 0 {
 		c.kick("guard")
 	}
 }

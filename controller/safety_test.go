@@ -1,7 +1,9 @@
 package controller_test
 
 import (
+	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -38,6 +40,11 @@ type utilized struct {
 }
 
 func (u *utilized) RecentUtilization(id schemas.ComponentID) []float64 { return u.of[id.Component] }
+
+// RecentMisses says that the component "fine" has met its SLO, and that the others have no answer.
+func (u *utilized) RecentMisses(context.Context, map[schemas.ComponentID]string, map[schemas.ComponentID]string, time.Time, int) map[schemas.ComponentID][]float64 {
+	return map[schemas.ComponentID][]float64{web("fine"): {0, 0, math.NaN()}, web("web"): {math.NaN()}}
+}
 
 // tunedWorkload is a Deployment whose HPA has a floor of 3, and a target of 80 % in place of 70 %.
 const tunedWorkload = `apiVersion: apps/v1
@@ -77,13 +84,13 @@ func TestPodsThatGoFlatGetTheirOwnTargetBack(t *testing.T) {
 	}
 	w := newWorld(t, func(c *controller.Config) {
 		c.Cluster = clusterstate.New(client, clusterstate.Options{Clock: c.Clock})
-		c.Usage = &utilized{of: map[string][]float64{"db": {.8, .85, .78, .83, .85, .8}, "web": slices.Repeat([]float64{.85}, 6)}}
+		c.Usage = &utilized{of: map[string][]float64{"db": {.8, .85, .78, .83, .85, .8}, "fine": slices.Repeat([]float64{.85}, 6), "web": slices.Repeat([]float64{.85}, 6)}}
 	})
 	set, until := forecasts.Set{Run: w.run(), Now: noon, DataUntil: noon}, noon.Add(time.Hour)
-	for _, name := range []string{"db", "web"} {
+	for _, name := range []string{"db", "fine", "web"} {
 		server.Load("kubectl", strings.ReplaceAll(tunedWorkload, "NAME", name))
 		d := schemas.Decision{Component: web(name), Time: noon, Policy: schemas.DefaultPolicy(), From: noon, To: until, Expires: until, MinReplicas: 3, MaxReplicas: 9, Reason: schemas.FloorKept, Applied: true}
-		d.Policy.Mode, d.Policy.TunedTarget = schemas.Auto, .8
+		d.Policy.Mode, d.Policy.TunedTarget, d.Policy.SLO = schemas.Auto, .8, "late"
 		set.Decisions = append(set.Decisions, d)
 	}
 	_, _, err = forecasts.Write(t.Context(), w.store, "test", set, nil)
@@ -105,6 +112,7 @@ func TestPodsThatGoFlatGetTheirOwnTargetBack(t *testing.T) {
 	w.turn("live", "guard", "live", "guard")
 	same(t, "minReplicas and target of the flat pods", "3 70", values("web"))
 	same(t, "those of the others", "3 80", values("db"))
+	same(t, "those of flat pods that meet their SLO", "3 80", values("fine"))
 	if told := w.told(); len(told) != 1 || !strings.HasPrefix(told[0], "TargetGivenBack web: the pods stay at 85 %") {
 		t.Errorf("operators are told %q", told)
 	}

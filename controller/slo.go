@@ -20,7 +20,8 @@ type SLOs interface {
 // missesCount is the number of minutes for which a miss is recent.
 const missesCount = 5
 
-// missingSLO returns those of the wanted components that have missed their SLO in the last minutes.
+// missingSLO reports whether each of the wanted components has missed its SLO in the last minutes. One without any
+// answer in them has no entry.
 func (c *Controller) missingSLO(ctx context.Context, decisions map[schemas.ComponentID]*schemas.Decision, now time.Time, wanted func(*schemas.Decision) bool) map[schemas.ComponentID]bool {
 	source, ok := c.config.Loads.(SLOs)
 	if !ok {
@@ -42,7 +43,9 @@ func (c *Controller) missingSLO(ctx context.Context, decisions map[schemas.Compo
 	out := map[schemas.ComponentID]bool{}
 	for id, minutes := range source.RecentMisses(ctx, queries, workloads, now.Truncate(time.Minute), missesCount) {
 		for _, missed := range minutes {
-			out[id] = out[id] || missed > 0
+			if missed >= 0 {
+				out[id] = out[id] || missed > 0
+			}
 		}
 	}
 	return out

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
@@ -157,12 +156,7 @@ func (a *Advice) steps(w *Workload) (steps []string) {
 
 // Condition says what a raised target assumes: the autoscaler lets pods exceed it by its tolerance.
 func (w *Workload) Condition(target float64) string {
-	config := hpa.DefaultConfig()
-	most := w.spell(target * (1 + config.UpTolerance(w.Behavior)))
-	if w.Load() == schemas.Custom {
-		return "if a pod serves well up to a load of " + most
-	}
-	return "if a pod serves well up to " + most + " of its request"
+	return tuning.Condition(&w.Workload, target)
 }
 
 // text joins the parts of a recommendation with the remarks on its workload.

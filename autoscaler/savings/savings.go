@@ -46,6 +46,8 @@ type Workload struct {
 	FewestReplicas int32
 	// OffPeakMin is the offPeakMinReplicas that the user wants to try instead of a lower minReplicas, or 0.
 	OffPeakMin int32
+	// Evidence is what its SLO has shown, or nil. Its capacity should follow from that.
+	Evidence *schemas.Evidence
 	// Calendar has the time zone and the events that forecasts take into account.
 	Calendar calendar.Calendar
 }
@@ -206,7 +208,7 @@ type walk struct {
 func pastOf(w *Workload, to time.Time) *tuning.Past {
 	past := &tuning.Past{
 		Workload: w.Workload, Series: map[schemas.Resource]*schemas.Series{}, End: to, Live: w.Live && w.MeasuredEvery() == 1, KeepsWindow: !w.Borrows(),
-		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(), Budget: w.Budget, Calendar: w.Calendar,
+		ForecastEvery: schemas.DefaultStep, Weights: pretrained.Weights(), Budget: w.Budget, Calendar: w.Calendar, Evidence: w.Evidence,
 	}
 	for r, trace := range w.Demand {
 		if r == schemas.CPU && w.IdleCPU > 0 { // an installation forecasts what it measures

@@ -56,8 +56,9 @@ func Plateaus(ctx context.Context, s *samples.Snapshot, before []schemas.Decisio
 // plateau returns the plateau that holds after the minutes from a start on, or nil.
 func (m *measured) plateau(d *schemas.Decision, start time.Time) *schemas.Level {
 	watch := plateauWatch{policy: &d.Policy, request: m.scaled.Setup().Requests[schemas.CPU], from: d.Time.Truncate(schemas.DefaultStep), level: d.Plateau}
+	missed := m.scaled.MissedOf(&d.Policy)
 	for i, cpu := range m.CPU {
-		watch.add(cpu, m.scaled.Ready[i], start.Add(time.Duration(i)*time.Minute))
+		watch.add(cpu, m.scaled.Ready[i], missed != nil && missed[i] == 0, start.Add(time.Duration(i)*time.Minute))
 	}
 	return watch.level
 }
@@ -74,14 +75,15 @@ type plateauWatch struct {
 	above, spread  int            // minutes that refute it in either way
 }
 
-// add takes the cores that some Ready pods use together.
-func (w *plateauWatch) add(cpu float64, ready int32, at time.Time) {
+// add takes the cores that some Ready pods use together. Pods that have met an SLO in that minute are not stuck,
+// however flat their usage is.
+func (w *plateauWatch) add(cpu float64, ready int32, met bool, at time.Time) {
 	share := cpu / float64(ready) / w.request
 	if ready <= 0 {
 		share = math.NaN()
 	}
 	w.shares, w.totals = append(w.shares, share), append(w.totals, cpu)
-	if w.level == nil && !at.Before(w.from) {
+	if w.level == nil && !met && !at.Before(w.from) {
 		if flat, ok := live.Plateau(w.policy, w.shares); ok {
 			w.level = &schemas.Level{Cores: flat * w.request, At: at}
 		}
@@ -146,7 +148,7 @@ func (r *Review) override(s setting) replay.Override {
 			watch.level = nil
 		}
 		if raised {
-			watch.add(m.CPU+w.IdleCPU*float64(m.Ready), m.Ready, m.Start)
+			watch.add(m.CPU+w.IdleCPU*float64(m.Ready), m.Ready, r.past.informed() && !m.UnderProvisioned, m.Start)
 		}
 		return watch.level != nil || s.live > 0 && heldBack(r.made.sights[m.Start.Sub(r.start)/time.Minute].allowed)
 	}

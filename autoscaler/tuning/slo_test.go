@@ -50,7 +50,7 @@ func TestAStepNeedsTheEvidenceOfTheSameQueryAndNoWithdrawal(t *testing.T) {
 func TestARaisedTargetComesWithItsCondition(t *testing.T) {
 	w := &replay.Workload{Utilization: map[schemas.Resource]float64{schemas.CPU: .7}}
 	c := schemas.Choice{Floor: schemas.Outcome{Target: .7}, Best: schemas.Outcome{Target: .8}, Condition: tuning.Condition(w, .8)}
-	if advice := c.Advice(""); !strings.Contains(advice, "if a pod serves well up to 88 % of its request, and up to 100 % in peaks") || tuning.Condition(w, .7) != "" {
+	if advice := c.Advice(""); !strings.Contains(advice, "if a pod serves well up to 88 % of its request") || tuning.Condition(w, .7) != "" {
 		t.Errorf("the advice is %q", advice)
 	}
 }

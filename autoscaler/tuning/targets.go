@@ -73,15 +73,10 @@ func Condition(w *replay.Workload, target float64) string {
 	if target <= w.Target() {
 		return ""
 	}
-	lasting, capacity := tolerated(w, target), cmp.Or(w.Capacity[w.Load()].Share, 1)
 	if r := w.Load(); r == schemas.Custom {
-		return "if a pod serves a load of " + replicas.Quantity(r, w.Requests[r]) + " well"
+		return "if a pod serves well up to a load of " + replicas.Quantity(r, tolerated(w, target)*w.Requests[r])
 	}
-	condition := fmt.Sprintf("if a pod serves well up to %.0f %% of its request", 100*lasting)
-	if schemas.Percent(capacity) > schemas.Percent(lasting) {
-		condition += fmt.Sprintf(", and up to %.0f %% in peaks", 100*capacity)
-	}
-	return condition
+	return fmt.Sprintf("if a pod serves well up to %.0f %% of its request", 100*tolerated(w, target))
 }
 
 // weeksUntil returns the number of whole weeks from the first choice of a review to an end.

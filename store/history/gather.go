@@ -63,6 +63,7 @@ type component struct {
 	replicas, cpuRequest, memoryRequest, cpuLimit levels
 
 	load, backlog        usage
+	sloMissed            usage
 	loadTarget           levels
 	memoryPeak, oomKills float64           // the highest ones
 	dailyPeaks           map[int64]float64 // of memory, by the days since 1970
@@ -195,6 +196,7 @@ func (c *component) keep(length int64) {
 		c.memory.add(i, now.memory)
 		c.load.add(i, now.load)
 		c.backlog.add(i, now.backlog)
+		c.sloMissed.add(i, now.sloMissed)
 		c.loadTarget.set(now.loadTarget, bucket)
 		c.replicas.set(now.replicas, bucket)
 		c.cpuRequest.set(now.cpuRequest, bucket)
@@ -541,6 +543,7 @@ func (g *gatherer) file(requests schemas.Requests) *File {
 		c.memory.average()
 		c.load.average()
 		c.backlog.average()
+		c.sloMissed.average()
 		if d, _ := c.distances.usual(); d > 1 {
 			c.cpu.minutes, c.memory.minutes, c.load.minutes = minutes{}, minutes{}, minutes{}
 		}

@@ -10,7 +10,7 @@
 // pod. An empty field means unknown, but the usage of a component with 0 replicas is then 0.
 //
 // Another load, such as requests a second, is in the columns load and load_target. The columns
-// backlog, memory_peak and oom_kills are for a report.
+// backlog, memory_peak, oom_kills and slo_missed are for a report.
 //
 // # Other forms
 //

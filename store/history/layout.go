@@ -28,6 +28,7 @@ const (
 	backlogColumn
 	memoryPeakColumn
 	oomKillsColumn
+	sloMissedColumn
 	valueColumn // CPU or memory: the size of the values says which
 	tagColumn   // see [tag]
 	columnCount
@@ -36,7 +37,7 @@ const (
 
 var columnNames = [columnCount]string{
 	"time", "namespace", "service", "component", "pod", "container", "cpu", "memory", "replicas", "cpu_request", "memory_request", "cpu_limit",
-	"load", "load_target", "backlog", "memory_peak", "oom_kills", "value", "label",
+	"load", "load_target", "backlog", "memory_peak", "oom_kills", "slo_missed", "value", "label",
 }
 
 // optional reports whether a kind of column may have words instead of a number, or come twice.
@@ -75,6 +76,7 @@ var spellings = map[string]int{
 	"replicas": replicasColumn, "pods": replicasColumn, "replica count": replicasColumn, "pod count": replicasColumn,
 	"value": valueColumn,
 	"load":  loadColumn, "load target": loadTargetColumn, "backlog": backlogColumn, "memory peak": memoryPeakColumn, "oom kills": oomKillsColumn,
+	"slo missed": sloMissedColumn,
 }
 
 var spelledWords = regexp.MustCompile(`[^a-z0-9%]+`)

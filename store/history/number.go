@@ -164,6 +164,7 @@ var limits = [columnCount]float64{
 	backlogColumn:       schemas.MaxCustom,
 	memoryPeakColumn:    schemas.MaxMemory,
 	oomKillsColumn:      schemas.MaxCustom,
+	sloMissedColumn:     1,
 	valueColumn:         schemas.MaxMemory,
 }
 

@@ -44,6 +44,7 @@ func (s *sum) add(q *quantities) {
 	s.backlog += q.backlog
 	s.memoryPeak += q.memoryPeak
 	s.oomKills = higher(s.oomKills, q.oomKills)
+	s.sloMissed = higher(s.sloMissed, q.sloMissed)
 }
 
 // or returns the sum, with the values of another one where it has none.

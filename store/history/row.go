@@ -21,8 +21,8 @@ type row struct {
 
 // quantities are the numbers of a row. NaN is unknown.
 type quantities struct {
-	cpu, memory, replicas, cpuRequest, memoryRequest, cpuLimit float64
-	load, loadTarget, backlog, memoryPeak, oomKills, value     float64
+	cpu, memory, replicas, cpuRequest, memoryRequest, cpuLimit        float64
+	load, loadTarget, backlog, memoryPeak, oomKills, sloMissed, value float64
 }
 
 var unknown = func() (q quantities) {
@@ -33,8 +33,8 @@ var unknown = func() (q quantities) {
 }()
 
 // fields returns the quantities in the order of their columns.
-func (q *quantities) fields() [12]*float64 {
-	return [...]*float64{&q.cpu, &q.memory, &q.replicas, &q.cpuRequest, &q.memoryRequest, &q.cpuLimit, &q.load, &q.loadTarget, &q.backlog, &q.memoryPeak, &q.oomKills, &q.value}
+func (q *quantities) fields() [13]*float64 {
+	return [...]*float64{&q.cpu, &q.memory, &q.replicas, &q.cpuRequest, &q.memoryRequest, &q.cpuLimit, &q.load, &q.loadTarget, &q.backlog, &q.memoryPeak, &q.oomKills, &q.sloMissed, &q.value}
 }
 
 // in returns the quantity of a column.

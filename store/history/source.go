@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -40,6 +41,9 @@ func (f *File) Samples(ctx context.Context, from, to time.Time, step time.Durati
 			}
 			if u := c.backlog.at(i); u != nil && minutes == 1 {
 				s.Backlog = schemas.Readings{u.Mean}
+			}
+			if u := c.sloMissed.at(i); u != nil && minutes == 1 {
+				s.Missed = schemas.Readings{math.Ceil(u.Mean)}
 			}
 			if s.Readings() == 0 && s.Replicas == nil && s.CPURequest == nil && s.MemoryRequest == nil {
 				continue

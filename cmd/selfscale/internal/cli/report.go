@@ -71,8 +71,9 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 	flags.Int32Var(&cpuPercent, "cpu-percent", 0, "target CPU utilization of the simulated HPA, in percent of the request (default 70)")
 	flags.DurationVar(&leadTime, "lead-time", 0, "time that a simulated pod needs from its creation until it is Ready (default 2m)")
 	capacity := flags.Int32("peak-percent", 0, "capacity of a pod: the highest CPU usage at which it serves well, in percent of its request (default: inferred from its HPA's target and its CPU limit)")
-	checkLoad := registerLoad(cmd, &o.Triggers, &o.Load, "load", "loadPerPod", "maxWait", "metricKind")
+	checkLoad := registerLoad(cmd, &o.Triggers, &o.Load, "load", "loadPerPod", "maxWait", "metricKind", "slo")
 	flags.Lookup("load").Usage += ", for the workloads that scale on a queue; it may contain $namespace and $workload"
+	flags.Lookup("slo").Usage += "; it may contain $namespace and $workload, and measures the capacity of a pod (in a file: a column slo_missed)"
 	registerCalendars(flags, &o.Calendars, &o.Zones)
 	return func() error {
 		server := o.Prometheus.Server
@@ -89,6 +90,8 @@ func (o *UsageOptions) register(cmd *cobra.Command) func() error {
 			return usagef(cmd, "--load-target and --queue-target must be given together with --history: a cluster and a store know their autoscalers")
 		case flags.Changed("load") && o.Store != "":
 			return usagef(cmd, "--load must not be given together with --store: it is a query of Prometheus")
+		case flags.Changed("slo") && o.History+o.Store != "":
+			return usagef(cmd, "--slo must not be given together with --history or --store: it is a query of Prometheus. A file needs the column slo_missed, and a store has the answers to the slo of each policy")
 		case all && len(o.Namespaces) > 0:
 			return usagef(cmd, "--namespace and --all-namespaces must not be given together")
 		case o.Days < minReportDays || o.Days > maxReportDays:

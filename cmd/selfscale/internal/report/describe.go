@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,8 @@ import (
 func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 	policy := w.policy()
 	(&schemas.Settings{PeakUtilization: w.capacity}).Overlay(&policy)
+	measured := w.measuredPolicy()
+	policy.SLOCapacity, policy.SLOCapacityFrom = measured.SLOCapacity, measured.SLOCapacityFrom
 	usage := replay.Usage{Start: start, CPU: widen(w.CPU), Memory: widen(w.Memory), Pods: widen(w.Replicas), Ready: widen(w.Ready), Load: widen(w.Load), Backlog: widen(w.Backlog)}
 	setup := &schemas.Setup{
 		MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, Requests: w.Requests, CPULimit: w.CPULimit, Utilization: w.Targets,
@@ -32,8 +33,8 @@ func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 	}
 	fewest, _ := cmp.Or(w.rules, &manifests.Rules{}).FewestPods(w.Namespace, w.object)
 	return &savings.Workload{
-		FewestReplicas: fewest,
-		Workload:       *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Step: w.step, Calendar: w.calendar,
+		FewestReplicas: fewest, Evidence: w.evidence,
+		Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Step: w.step, Calendar: w.calendar,
 		KeepsTarget: w.Container != "" || w.scaler != nil && w.scaler.Absolute,
 		Live:        described.Load() != schemas.CPU || !strings.HasPrefix(w.Autoscaler, "ScaledObject/"),
 	}, nil
@@ -42,6 +43,9 @@ func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 // replayed returns a workload that has passed its check, for a replay.
 func (w *workload) replayed(start time.Time) *savings.Workload {
 	out, _ := w.describe(start)
+	if w.measureCapacity(out); w.evidence != nil {
+		out, _ = w.describe(start)
+	}
 	return out
 }
 
@@ -56,13 +60,7 @@ func widen(values []float32) []float64 {
 // uncap turns the usage of pods with a CPU limit into their demand. Those that are older than their
 // start count as Ready, unless more was used than they can.
 func uncap(cpu, pods []float64, limit float64, startUp time.Duration) {
-	for i := range min(len(cpu), len(pods)) {
-		ready := pods[i]
-		for _, n := range pods[max(0, i-int(math.Ceil(startUp.Minutes()))):i] {
-			if n < ready {
-				ready = n
-			}
-		}
+	for i, ready := range started(pods[:min(len(cpu), len(pods))], startUp) {
 		if cpu[i]*schemas.AtLimit > ready*limit {
 			ready = pods[i]
 		}

@@ -26,18 +26,18 @@ const maxAge = 100 * day
 
 // keptDay has the [workload.series] of all workloads on a day, and what was found about them.
 type keptDay struct {
-	Series   [][7][]float32
+	Series   [][8][]float32
 	Starts   [][]start
 	Findings prometheus.Findings
 }
 
 // series returns all values by the minute.
-func (w *workload) series() [7]*[]float32 {
-	return [...]*[]float32{&w.CPU, &w.Memory, &w.Replicas, &w.Ready, &w.Load, &w.Backlog, &w.StartCPU}
+func (w *workload) series() [8]*[]float32 {
+	return [...]*[]float32{&w.CPU, &w.Memory, &w.Replicas, &w.Ready, &w.Load, &w.Backlog, &w.StartCPU, &w.Missed}
 }
 
 // keptForm changes with the content of the files, so that older ones are read again from the server.
-const keptForm = 4
+const keptForm = 5
 
 // keptOf returns the folder for the workloads of an input.
 func keptOf(in *input) kept {
@@ -48,7 +48,7 @@ func keptOf(in *input) kept {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%d %q\n", keptForm, in.Origin)
 	for _, w := range in.Workloads {
-		fmt.Fprintln(sum, w.ID, w.wantsMemory(), w.Container, w.policy().Load, w.Triggers)
+		fmt.Fprintln(sum, w.ID, w.wantsMemory(), w.Container, w.policy().Load, w.policy().SLO, w.Triggers)
 	}
 	return kept(filepath.Join(root, "selfscale", "report", hex.EncodeToString(sum.Sum(nil))[:16]))
 }
@@ -91,7 +91,7 @@ func (k kept) save(in *input, at time.Time, findings prometheus.Findings) {
 		return
 	}
 	first := int(at.Sub(in.From) / time.Minute)
-	d, known := keptDay{make([][7][]float32, len(in.Workloads)), make([][]start, len(in.Workloads)), findings}, false
+	d, known := keptDay{make([][8][]float32, len(in.Workloads)), make([][]start, len(in.Workloads)), findings}, false
 	for i, w := range in.Workloads {
 		for k, values := range w.series() {
 			if *values != nil {
@@ -99,7 +99,7 @@ func (k kept) save(in *input, at time.Time, findings prometheus.Findings) {
 			}
 		}
 		d.Starts[i] = w.startsOn(first)
-		if w.problem != "" {
+		if w.problem != "" || w.sloFailed() {
 			return // the next report tries its query again
 		}
 		known = known || slices.ContainsFunc(d.Series[i][0], func(v float32) bool { return v == v }) // not NaN

@@ -46,6 +46,7 @@ func (w *workload) triggered(s *schemas.Setup) {
 func (in *input) state(s schemas.Settings) error {
 	queries := map[string]string{}
 	for _, w := range in.Workloads {
+		w.Stated.SLO = s.SLO
 		if s.Load == nil {
 			w.Stated = s
 			continue
@@ -105,6 +106,9 @@ func (x *Workload) carry(d *savings.Workload) {
 // stored takes what the newest policy in a store says about the load, unless the flags say it. The policy may be nil.
 func (w *workload) stored(h *schemas.History, flags schemas.Settings, policy *schemas.Policy) {
 	w.Stated = flags
+	if policy != nil && policy.SLO != "" {
+		w.Stated.SLO = &policy.SLO
+	}
 	if s := h.Series[schemas.Custom]; s == nil || policy == nil {
 		return
 	}

@@ -158,6 +158,8 @@ type Workload struct {
 	// Capacity says it with its reason.
 	CapacityPercent int    `json:"capacityPercent,omitempty"`
 	Capacity        string `json:"capacity,omitempty"`
+	// SLO is what its SLO has shown about that capacity. It is absent without one.
+	SLO *schemas.SLOStatus `json:"slo,omitempty"`
 	// Days is the number of days whose usage is known.
 	Days int `json:"days"`
 	Outcomes
@@ -269,7 +271,7 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 			cmp.Compare(b.Today.ReplicaHours, a.Today.ReplicaHours), cmp.Compare(a.of.label(), b.of.label()),
 		)
 	})
-	r.Notes = slices.Concat(r.sizes(), r.withheld(), r.instead(), r.Notes, r.caveats())
+	r.Notes = slices.Concat(r.sizes(), r.withheld(), r.instead(), r.Notes, r.sloNotes(), r.caveats())
 	return r, nil
 }
 
@@ -294,6 +296,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 		return out, nil
 	}
 	described := w.replayed(in.From)
+	out.SLO = w.sloStatus()
 	described.OffPeakMin = o.OffPeakMin
 	if o.Budget != nil {
 		described.Budget = float64(*o.Budget) / 100

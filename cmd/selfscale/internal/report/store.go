@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -116,6 +117,9 @@ func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schem
 			}
 			in.count(&w.Replicas, 0, scaled[k].Pods)
 			in.count(&w.Ready, 0, scaled[k].Ready)
+			for i, v := range scaled[k].MissedOf(cmp.Or(policies[id], &schemas.Policy{})) {
+				in.known(&w.Missed)[i] = float32(v)
+			}
 		}
 		var readings samples.Minutes
 		if k, ok := slices.BinarySearchFunc(minutes, id, func(m samples.Minutes, id schemas.ComponentID) int { return m.Component.Compare(id) }); ok {

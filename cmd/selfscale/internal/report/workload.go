@@ -62,6 +62,9 @@ type workload struct {
 	Triggers *schemas.Triggers
 	Stated   schemas.Settings
 	problem  string // of its query
+	// sloProblem is that of its SLO, and evidence what that has shown, or nil.
+	sloProblem string
+	evidence   *schemas.Evidence
 	// scaler is the autoscaler, if it was read from an object, and ref its workload.
 	scaler *cluster.Description
 	ref    cluster.Ref
@@ -79,9 +82,9 @@ type workload struct {
 	// CPU, Memory, Replicas and Ready have a value for each minute since the start of the input. NaN
 	// is unknown. They are nil where nothing is known.
 	CPU, Memory, Replicas, Ready []float32
-	// Load, Backlog and StartCPU are the same for those of [schemas.Sample].
-	Load, Backlog, StartCPU []float32
-	starts                  []start
+	// Load, Backlog, StartCPU and Missed are the same for those of [schemas.Sample].
+	Load, Backlog, StartCPU, Missed []float32
+	starts                          []start
 }
 
 // label is the name in the table.
@@ -156,6 +159,9 @@ func (w *workload) add(in *input, s *schemas.Sample, step time.Duration) {
 	for i, v := range s.Backlog {
 		in.known(&w.Backlog)[first+i] = float32(v)
 	}
+	for i, v := range s.Missed {
+		in.known(&w.Missed)[first+i] = float32(v)
+	}
 	if s.StartCPU != nil {
 		in.known(&w.StartCPU)[first] = float32(*s.StartCPU)
 	}
@@ -167,6 +173,9 @@ func (w *workload) add(in *input, s *schemas.Sample, step time.Duration) {
 	}
 	if s.Scaling != nil {
 		w.CPULimit, w.problem = s.Scaling.Setup.CPULimit, s.Scaling.Setup.LoadProblem
+		if !w.sloFailed() {
+			w.sloProblem = s.Scaling.Setup.SLOProblem
+		}
 		w.noteStart(first, &s.Scaling.Setup)
 		in.count(&w.Replicas, first, s.Scaling.Pods)
 		in.count(&w.Ready, first, s.Scaling.Ready)

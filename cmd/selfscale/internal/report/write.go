@@ -112,6 +112,9 @@ func (w *Workload) policy() (id schemas.ComponentID, settings schemas.Settings, 
 		missing = append(missing, "it gets no floor from its queue until you add load: with the Prometheus query for the work that arrives each second, or pass that with --load")
 	}
 	settings.Mode, settings.PeakUtilization = ptr.To(schemas.Auto), of.capacity
+	if settings.SLO = of.Stated.SLO; settings.SLO == nil && of.evidence != nil {
+		missing = append(missing, "its capacity was measured by the column slo_missed: add slo with the Prometheus query for that column")
+	}
 	if w.Advice.Apply {
 		settings.Tuning = ptr.To(schemas.TuningApply)
 	}

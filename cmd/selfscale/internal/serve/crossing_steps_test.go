@@ -79,9 +79,10 @@ func (x *crossing) setMode(w *workloadModel) {
 }
 
 // setBudget changes no floor, because the HPA alone would run the pods of the forecast, and the budget covers neither
-// events nor scheduled floors.
+// events nor scheduled floors. Nor does the SLO that comes and goes with it, which no Prometheus answers.
 func (x *crossing) setBudget(w *workloadModel) {
-	x.setPolicy(w, fmt.Sprintf(`{"spec":{"budget":%d}}`, oneOf(x.random, 2, 2, 200)))
+	budget := oneOf(x.random, 2, 2, 200)
+	x.setPolicy(w, fmt.Sprintf(`{"spec":{"budget":%d,"slo":%s}}`, budget, orNull(budget == 2, `"late > bool 0"`)))
 }
 
 func (x *crossing) announce(w *workloadModel) {

@@ -189,9 +189,10 @@ func (x *trial) report(t *testing.T, id schemas.ComponentID) *savings.Saving {
 	usage, setup := x.twins.Measured(id, x.days*dayLong)
 	policy := schemas.DefaultPolicy()
 	x.twins.Workload(id).State(&policy)
+	evidence := x.evidence(t, id, setup, &policy, usage)
 	w, err := replay.Describe(setup, policy, usage)
 	check(t, err)
-	s, err := savings.Of(&savings.Workload{Workload: *w, Replicas: replay.Trace{Start: usage.Start, Values: usage.Pods}, Live: true}, demo.ReplayStart.Add(7*day), x.twins.Now(), tuning.Balanced)
+	s, err := savings.Of(&savings.Workload{Workload: *w, Evidence: evidence, Replicas: replay.Trace{Start: usage.Start, Values: usage.Pods}, Live: true}, demo.ReplayStart.Add(7*day), x.twins.Now(), tuning.Balanced)
 	check(t, err)
 	return s
 }

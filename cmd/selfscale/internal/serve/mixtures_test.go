@@ -117,6 +117,9 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 		if *offPeak > 0 {
 			described[i] += sizeForTheDay(&all[i])
 		}
+		if *withSLO {
+			described[i] += watched(seed, &all[i])
+		}
 	}
 	x := trial{days: 14, installed: weekLong - 60, change: func(c *sim.Cluster, minute int) {
 		for id, change := range changes {
@@ -127,6 +130,10 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 		x.settings.OffPeakMinReplicas = &lowest
 	}
 	x.run(t, all)
+	if *withSLO {
+		with, alone, worst := x.judgeMisses(t, all)
+		t.Logf("FIGURE %d mixtures with slo: %d missed minutes, alone %d; the worst has %+d", len(all), with, alone, worst)
+	}
 	harm, dearer, dearest, sum, sumAlone := math.MinInt, math.Inf(-1), math.Inf(-1), 0, 0
 	for i, w := range all {
 		report := x.report(t, w.Component)

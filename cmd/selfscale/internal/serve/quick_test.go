@@ -85,7 +85,8 @@ func (q *quick) minute() {
 	for i := range q.decisions {
 		d := &q.decisions[i]
 		if d.Policy.TunedTarget > 0 {
-			if _, ok := live.Plateau(&d.Policy, q.cluster.RecentUtilization(d.Component)); ok {
+			missed := q.cluster.Source().RecentMisses(d.Component, d.Policy.SLO, 5)
+			if _, ok := live.Plateau(&d.Policy, q.cluster.RecentUtilization(d.Component)); ok && (missed == nil || slices.Contains(missed, 1)) {
 				q.flat[d.Component] = true
 			}
 		}

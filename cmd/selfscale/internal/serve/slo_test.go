@@ -6,20 +6,24 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
+	"github.com/self-scaling/self-scaling/internal/slo"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
 var (
 	sloEach     = flag.Int("slo", 0, "measure the figures of the setting slo on each `n`th workload of the demo, such as 1 for all")
 	sloCapacity = flag.Float64("slo-capacity", 0, "share of their request at which the pods of these tests slow down, instead of the usual one")
+	withSLO     = flag.Bool("with-slo", false, "give each mixture an SLO, some of them with misses that no pod prevents")
 	sloSeed     = flag.Uint64("slo-seed", 1, "seed of the latency, and of the misses at random")
 )
 
@@ -46,6 +50,21 @@ func withTheLoad(w *sim.Workload) failure {
 	return func(_ time.Time, load float64) bool { return load > sorted[9*len(sorted)/10] }
 }
 
+// watched gives a mixture an SLO, and describes it.
+func watched(seed int, w *sim.Workload) string {
+	r := rand.New(rand.NewPCG(uint64(seed), 27))
+	release := r.IntN(12 * dayLong)
+	causes := map[string]failure{
+		"no other misses":          nil,
+		"misses at random":         atRandom(uint64(seed), .02, oneOf(r, 1, 10)),
+		"misses at the total load": withTheLoad(w),
+		"a bad release":            func(at time.Time, _ float64) bool { return between(release, release+6*60)(minuteOf(at)) },
+	}
+	name := oneOf(r, slices.Sorted(maps.Keys(causes))...)
+	w.Objective = objective(uint64(seed), causes[name])
+	return "; slo with " + name
+}
+
 // demoWeeks returns workloads of the demo with tuning: apply and an SLO. Their last two weeks repeat.
 func demoWeeks(t *testing.T, weeks int, target, capacity float64) []sim.Workload {
 	if *sloEach == 0 {
@@ -64,6 +83,23 @@ func demoWeeks(t *testing.T, weeks int, target, capacity float64) []sim.Workload
 		all = append(all, w)
 	}
 	return all
+}
+
+// evidence returns what the SLO of a twin shows, or nil, and gives a policy the capacity that follows from it.
+func (x *trial) evidence(t *testing.T, id schemas.ComponentID, setup *schemas.Setup, p *schemas.Policy, u replay.Usage) *schemas.Evidence {
+	o := x.twins.Workload(id).Objective
+	if o == nil {
+		return nil
+	}
+	w, err := replay.Describe(setup, *p, u)
+	check(t, err)
+	p.CPUUtilization = w.Target()
+	e := slo.Measure(&slo.History{
+		Start: u.Start, Request: setup.Requests[schemas.CPU], Idle: w.IdleCPU, CPU: w.WithIdle().Values, Ready: u.Ready,
+		Missed: x.twins.RecentMisses(id, o.Query, len(u.CPU)), Target: slices.Repeat([]float64{w.Target()}, len(u.CPU)),
+	}, nil)
+	slo.SetCapacity(p, e, 0)
+	return e
 }
 
 // missedIn returns the missed minutes of a week, counted from 0.
@@ -139,8 +175,11 @@ func TestClosedLoopWithSLOUnderACautiousTarget(t *testing.T) {
 	with, alone, worst := x.judgeMisses(t, all)
 	t.Logf("FIGURE %d workloads at 50 %% whose pods are good up to %.0f %%: replica-hours from the second week on %+.1f, %+.1f, %+.1f and %+.1f %%; in the fifth %d missed minutes, alone %d; the worst week of any has %+d",
 		len(all), 100*all[0].Pods.Capacity, x.costOf(all, 7, 14), x.costOf(all, 14, 21), x.costOf(all, 21, 28), x.costOf(all, 28, 35), with, alone, worst)
-	if x.costOf(all, 28, 35) > -25 || with > alone {
-		t.Error("want a quarter fewer replica-hours in the fifth week, and no more missed minutes")
+	// A workload that often misses its SLO spends the savings on floors, at the price that its protection names.
+	steady := slices.DeleteFunc(slices.Clone(all), func(w sim.Workload) bool { _, alone := x.missedIn(w.Component, 4); return alone > 5*7 })
+	t.Logf("FIGURE the %d of them that miss at most five minutes a day alone: %+.1f %% in the fifth week", len(steady), x.costOf(steady, 28, 35))
+	if !(x.costOf(steady, 28, 35) <= -25) || with > alone {
+		t.Error("want a quarter fewer replica-hours for those, and no more missed minutes for all")
 	}
 }
 

@@ -109,6 +109,22 @@
     return node('p', {class: 'key'}, line('need', 'pods needed'), line('accent', 'pods Ready'), line('floor', 'floor (minReplicas)', 'dashed'), line('bad', 'bad minutes', 'box'));
   }
 
+  // evidence draws the share of missed minutes over the usage per pod, in front of the number of all minutes.
+  function evidence(slo) {
+    const bins = slo?.evidence?.bins;
+    if (!bins) return null;
+    const most = Math.max(...bins.map(b => b.minutes)), capacity = slo.evidence.capacity, labelled = Math.ceil(bins.length / 8);
+    const bar = (kind, share) => node('i', {class: kind, style: `height: ${100 * share}%`});
+    const says = b => `${b.from} to ${b.to} %: ${number(b.missed ?? 0)} of ${number(b.minutes)} minutes missed`;
+    const edge = b => (b.from <= capacity && capacity < b.to ? node('b', {style: `left: ${100 * (capacity - b.from) / (b.to - b.from)}%`}, `capacity: ${capacity} %`) : null);
+    const box = (name, text) => node('span', {}, node('i', {class: 'box', style: `background: var(--${name})`}), text);
+    return node('figure', {class: 'evidence'}, node('figcaption', {}, 'Missed minutes of the SLO, by CPU usage per pod'), node('p', {class: 'muted'}, slo.message),
+      node('div', {class: 'bins', role: 'img', 'aria-label': bins.filter(b => b.missed).map(says).join('; ') || 'No minute was missed'}, bins.map((b, i) => node('div', {title: says(b)},
+        bar('all', b.minutes / most), bar('missed', (b.missed ?? 0) / (b.minutes || 1)), bar('unrelated', (b.unrelated ?? 0) / (b.minutes || 1)),
+        edge(b), i % labelled ? null : node('span', {}, `${b.from} %`)))),
+      node('p', {class: 'key'}, box('bad', 'share missed for lack of pods (full height: all)'), box('accent', 'share missed for another cause'), box('line', 'minutes at this usage')));
+  }
+
   function workload(w, i) {
     const m = report.mornings[i];
     if (!m.need) return null;
@@ -116,7 +132,7 @@
     return node('section', {class: 'card', id: `w${i}`, tabindex: -1},
       node('header', {}, node('h3', {}, m.label), node('span', {class: 'muted'}, m.settings), node('span', {}, w.advice.text), match),
       node('p', {class: 'muted'}, `${date(m.start * 1000, {weekday: 'long'})}, the worst six hours: ${minutes(m.badToday)} today, ${number(m.badAdvised)} with ${m.with}.`),
-      node('div', {class: 'charts'}, chart('HPA today', m, m.today), chart(`With ${m.with}`, m, m.advised, m.floor)));
+      node('div', {class: 'charts'}, chart('HPA today', m, m.today), chart(`With ${m.with}`, m, m.advised, m.floor)), evidence(w.slo));
   }
 
   const assumed = [
