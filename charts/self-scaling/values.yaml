@@ -105,7 +105,7 @@ prometheus:
   # -- Labels that select the series of this cluster in a server that has those of several, such
   # as {cluster: eu-1}.
   labels: {}
-  # -- Metrics that the setting load of a ScalingPolicy may query. "vllm:*" lets each policy read the
+  # -- Metrics that the settings load and slo of a ScalingPolicy may query. "vllm:*" lets each policy read the
   # matching series of its own namespace. "shop/kafka_*" lets policies in the namespace shop read all
   # matching series. If this is set, the controller also gets prometheus.existingSecret.
   loadMetrics: []

@@ -68,7 +68,7 @@ func Measure(h *History, before *schemas.Evidence) *schemas.Evidence {
 	h.measureCapacity(e, before, fair)
 	e.Usual = usualMisses(keep(all, func(p point) bool { return below(p.load, e.Load) && p.usage <= float64(e.Held) }))
 	e.Proven = h.proven(fair, e.Held)
-	e.Bins = bins(all, fair, e.Capacity)
+	e.Bins = bins(all, fair, cmp.Or(e.Capacity, e.Held))
 	return e
 }
 
@@ -178,7 +178,8 @@ func (h *History) proven(fair []point, held int32) int32 {
 	return highest
 }
 
-// bins returns the minutes by their usage, in about twenty bins. The last one has all above it, too.
+// bins returns the minutes by their usage, in about twenty bins. The last one has all above it, too. Misses up to
+// a capacity are unrelated.
 func bins(all, fair []point, capacity int32) []schemas.UsageBin {
 	if len(all) == 0 {
 		return nil

@@ -4,7 +4,9 @@ package prometheus_test
 
 import (
 	"bufio"
+	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"regexp"
 	"strings"
@@ -13,6 +15,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus/prometheustest"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -77,6 +80,10 @@ func latencies(w *bufio.Writer, begin time.Time) {
 			}
 		}
 	}
+	fmt.Fprintln(w, "# TYPE container_cpu_usage_seconds_total unknown")
+	for scrape := range int64(61) {
+		fmt.Fprintf(w, "container_cpu_usage_seconds_total{namespace=\"shop\",pod=\"web-5d8f7c9b4d-x7k2p\",container=\"a\"} %d %d\n", 30*scrape, begin.Unix()+30*scrape)
+	}
 	fmt.Fprintln(w, "# EOF")
 }
 
@@ -103,6 +110,36 @@ func TestServerAnswersTheSLOsOfTheManual(t *testing.T) {
 			if want := "map[bank/cart:NaN NaN NaN bank/web:1 0 0 shop/cart:0 NaN 1 shop/web:0 1 0]"; fmt.Sprint(got) != want {
 				t.Errorf("%s gives %v, want %s", r.Defaults[0].SLO, got, want)
 			}
+			collected(t, url, r, begin)
 		}
 	})
+}
+
+// collected checks the samples that the collector gets of shop/web.
+func collected(t *testing.T, url string, r recipe, begin time.Time) {
+	ref, id := cluster.Ref{Namespace: "shop", APIVersion: "apps/v1", Kind: "Deployment", Name: "web"}, schemas.ComponentID{Namespace: "shop", Service: "shop", Component: "front"}
+	names := cluster.NewNames(map[cluster.Ref]schemas.ComponentID{ref: id})
+	names.Workloads[id] = cluster.Named{Ref: ref, Setup: &schemas.Setup{}, Stated: schemas.Policy{SLO: r.Defaults[0].SLO}}
+	for _, allowed := range []prometheus.Allowed{r.Prometheus.LoadMetrics, nil} {
+		source, err := prometheus.New(url, nil, prometheus.Options{Allowed: allowed, Log: slog.New(slog.DiscardHandler), Names: func(context.Context) (*cluster.Names, error) { return names, nil }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var missed schemas.Readings
+		problem := ""
+		err = source.Samples(t.Context(), begin, begin.Add(2*step), step, func(s *schemas.Sample) error {
+			missed, problem = append(missed, s.Missed...), s.Scaling.Setup.SLOProblem
+			return s.Validate(step)
+		})
+		if err != nil || len(missed) != 30 {
+			t.Fatalf("the samples have %d minutes, %v", len(missed), err)
+		}
+		got, want := fmt.Sprint(missed[9], missed[11], missed[19], missed[23]), "0 1 1 0"
+		if allowed == nil {
+			want = "NaN NaN NaN NaN"
+		}
+		if got != want || strings.Contains(problem, "prometheus.loadMetrics") != (allowed == nil) {
+			t.Errorf("with %v allowed, the samples have %v and the problem %q", allowed, missed, problem)
+		}
+	}
 }

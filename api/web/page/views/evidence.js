@@ -49,7 +49,7 @@ function Bars({bins, capacity}) {
         <text x=${x(capacity)} y="10" text-anchor="middle">capacity: ${capacity} %</text>`}
     </svg>
     <figcaption class="legend">
-      <span class="key"><span class="swatch tick c-bad" aria-hidden="true" />Share missed for lack of pods</span>
+      <span class="key"><span class="swatch tick c-bad" aria-hidden="true" />Share missed, likely for lack of pods</span>
       <span class="key"><span class="swatch tick c-line-usage" aria-hidden="true" />Share missed for another cause</span>
       <span class="key"><span class="swatch area c-line-peak" aria-hidden="true" />Minutes at this usage</span>
     </figcaption>

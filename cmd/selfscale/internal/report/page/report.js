@@ -122,7 +122,7 @@
       node('div', {class: 'bins', role: 'img', 'aria-label': bins.filter(b => b.missed).map(says).join('; ') || 'No minute was missed'}, bins.map((b, i) => node('div', {title: says(b)},
         bar('all', b.minutes / most), bar('missed', (b.missed ?? 0) / (b.minutes || 1)), bar('unrelated', (b.unrelated ?? 0) / (b.minutes || 1)),
         edge(b), i % labelled ? null : node('span', {}, `${b.from} %`)))),
-      node('p', {class: 'key'}, box('bad', 'share missed for lack of pods (full height: all)'), box('accent', 'share missed for another cause'), box('line', 'minutes at this usage')));
+      node('p', {class: 'key'}, box('bad', 'share missed, likely for lack of pods (full height: all)'), box('accent', 'share missed for another cause'), box('line', 'minutes at this usage')));
   }
 
   function workload(w, i) {
