@@ -94,6 +94,15 @@ func TestOneFloorOverADay(t *testing.T) {
 	p.sees("Cost (EUR)")
 	p.shoot("day-savings")
 
+	for name, l := range map[string]look{"light": desk, "dark": {width: 1280, height: 900, dark: true}, "narrow": {width: 390, height: 844}} {
+		first := newTab(t, l)
+		first.open(w.url)
+		first.sees("No problem was found")
+		first.settled()
+		first.accessible()
+		first.shoot("day-status-" + name)
+	}
+
 	// The picture of the README shows a workload with a clear daily pattern.
 	p.open(w.url + "#/components/-/crane/input2?range=6")
 	p.until("the charts are drawn", `document.querySelectorAll('.plot canvas').length === 2`)

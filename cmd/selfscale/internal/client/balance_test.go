@@ -18,7 +18,7 @@ func TestBalance(t *testing.T) {
 			"Today until 12:00 UTC, self-scaling would have avoided 8 bad minutes."},
 		{"a bad day", `{"day": "2026-03-08T00:00:00Z", "auto": {"components": 1, "avoidedMinutes": -2}, "shadow": {"components": 0}}`, "self-scaling added 2 bad minutes"},
 		{"nothing known", `{"day": "2026-03-08T00:00:00Z", "auto": {"components": 0}, "shadow": {"components": 0}}`, "There are no results yet."},
-		{"a table", past, "2026-03-08  Auto          12           40        3            432      412\n"},
+		{"a table", past, "2026-03-08  Auto         12           40        3            432      412\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got, err := ask(t, map[string]string{"GET /v1/balance": `{"days": [` + tt.days + `], "components": []}`}, func(o cli.ServerOptions, c cli.Console) error {
