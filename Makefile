@@ -28,7 +28,7 @@ SHOTS ?= bin/page
 VERBOSE ?= -v
 E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/e2e
 # The tests on a cluster that take long, or break what the others need. They are in the long tier.
-BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|Events)
+BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|OffPeak|Events)
 
 .DEFAULT_GOAL := help
 .PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
@@ -194,6 +194,9 @@ test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscal
 test-slo: ## measure the setting slo in the closed loop, on the demo's workloads and on 40 mixtures (about 40 minutes)
 	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWith(SLO|Mixtures$$)' ./cmd/selfscale/internal/serve -args -slo 1 -long -with-slo -mixtures 40 $(LOOP)
 
+test-off-peak: ## run 12 of the mixtures with a minReplicas for the day, and an off-peak minimum (about 3 minutes)
+	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithMixtures$$' ./cmd/selfscale/internal/serve -args -mixtures 12 -off-peak-min 3 $(LOOP)
+
 test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Prometheus (at most 2 hours)
 	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH"; cd test/report && $(GO) test -count=1 -timeout 2h -tags report -v . -args -workloads '$(or $(WORKLOADS),25)'
 
@@ -237,6 +240,10 @@ e2e-latency: ## send real requests in three rises, beside twins under the HPA al
 e2e-queues: ## try the recipes for a queue and a model server, beside twins under KEDA alone (about 12 minutes)
 	@.ci/need redis-server && $(MAKE) cluster && $(GO) run ./test/cluster keda && $(GO) run ./test/cluster model
 	ARGO='$(ARGO)' $(E2E) -run '^TestQueues'
+
+e2e-off-peak: ## lower minReplicas, and see it return before the load and after a deployment, a pause and an uninstall (about 35 minutes)
+	@$(MAKE) cluster
+	ARGO='$(ARGO)' $(E2E) -run '^TestOffPeak'
 
 e2e-balance: ## compare a replay with real autoscalers (at most 60 minutes)
 	@$(MAKE) cluster

@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"fmt"
 	"net/url"
 	"strings"
 	"testing"
@@ -134,5 +135,41 @@ func TestWhatAnSLOShows(t *testing.T) {
 	}
 	if diff := cmp.Diff(evidence, read[wire.Component](t, w, "/v1/components/"+web.String()).Evidence); diff != "" {
 		t.Errorf("the evidence (-want +got):\n%s", diff)
+	}
+}
+
+func TestSavingsListWhatAnOffPeakMinimumWouldSave(t *testing.T) {
+	would := func(id schemas.ComponentID, hours, cores, gib float64) daily.Component {
+		saving := &schemas.OffPeakSaving{MinReplicas: 3, Instead: 10, Without: schemas.Outcome{Hours: 1680}, With: schemas.Outcome{Hours: 1680 - hours}}
+		return daily.Component{ID: id, Choice: &schemas.Choice{Days: 7, OffPeakSaving: saving}, Balance: &daily.Balance{Requests: schemas.Requests{schemas.CPU: cores, schemas.Memory: gib * (1 << 30)}}}
+	}
+	for _, tt := range []struct {
+		prices wire.Prices
+		query  string
+		age    int
+		want   string
+	}{
+		{wire.Prices{}, "", 1, "web 700, db 140, "},
+		{wire.Prices{CoreHour: .1, GiBHour: .025}, "", 1, "db 140 for 540, web 700 for 225, "},
+		{wire.Prices{}, "namespace=other", 1, ""},
+		{wire.Prices{}, "", 4, ""},
+	} {
+		w := apitest.New(t, []schemas.ComponentID{pay, db, web}, func(c *api.Config) { c.Prices = tt.prices })
+		table := daily.Table{Day: apitest.Now.Truncate(aDay).AddDate(0, 0, -tt.age), Components: []daily.Component{{ID: pay, Choice: &schemas.Choice{}}, would(db, 140, 1, 32), would(web, 700, .5, 1)}}
+		if err := daily.Write(t.Context(), w.Store, "1.0.0", table); err != nil {
+			t.Fatal(err)
+		}
+		w.Refresh(t)
+		got := ""
+		for _, x := range read[wire.Savings](t, w, "/v1/savings?"+tt.query).OffPeak {
+			got += fmt.Sprint(x.Component.Component, " ", x.ReplicaHours.Saved)
+			if x.CostPerMonth != nil {
+				got += fmt.Sprint(" for ", x.CostPerMonth.Saved)
+			}
+			got += ", "
+		}
+		if got != tt.want {
+			t.Errorf("with the prices %+v, %q and a table of %d days ago: %q, want %q", tt.prices, tt.query, tt.age, got, tt.want)
+		}
 	}
 }

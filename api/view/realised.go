@@ -19,6 +19,7 @@ type realised struct {
 	number     uint64
 	points     []wire.AccuracyPoint     // ascending
 	components []wire.ComponentAccuracy // of the newest point, in order
+	offPeak    []offPeakRow             // of the newest table
 	balances   []balanceDay             // ascending
 
 	evidence map[schemas.ComponentID]*schemas.Evidence // of the newest table
@@ -65,6 +66,7 @@ func (v *View) loadRealised(ctx context.Context, newest artifact.Head) (*realise
 				r.evidence[c.ID] = c.Evidence
 			}
 		}
+		r.offPeak = offPeakOf(&table)
 		all := componentsOf(table)
 		if p, ok := point(table.Day, all); ok {
 			r.points, r.components = append(r.points, p), all

@@ -174,6 +174,7 @@ func (v *View) Savings(q SavingsQuery) wire.Savings {
 		list(schemas.Shadow, &items[id].shadow)
 	}
 	out.Total = len(out.Items)
+	out.OffPeak = v.offPeak(c.realised, &q, out.Prices)
 	return out
 }
 

@@ -9,20 +9,39 @@ import (
 
 // Savings compares the last days under self-scaling with the same days under the autoscalers alone.
 type Savings struct {
-	From    time.Time     `json:"from" doc:"The start of the first UTC day. The last one is today"`
-	Prices  *Prices       `json:"prices,omitempty" doc:"The prices of the costs; absent if none are set"`
-	Auto    SavingsSum    `json:"auto" doc:"The days in mode Auto: what really happened, compared with a simulation of the autoscalers alone"`
-	Shadow  SavingsSum    `json:"shadow" doc:"The days in mode Shadow: a simulation of mode Auto, compared with what really happened"`
-	Days    []SavingsDay  `json:"days" nullable:"false" doc:"The days that have results, the oldest first"`
-	Items   []SavingsItem `json:"items" nullable:"false" doc:"The namespaces or services, sorted by name. One that had both modes is there twice"`
-	Total   int           `json:"total" doc:"The number of items on all pages"`
-	Next    string        `json:"next,omitempty" doc:"Cursor of the next page of items; absent on the last"`
-	Loading bool          `json:"loading,omitempty" doc:"Whether the server has just started, and has not read the oldest days yet"`
+	From    time.Time       `json:"from" doc:"The start of the first UTC day. The last one is today"`
+	Prices  *Prices         `json:"prices,omitempty" doc:"The prices of the costs; absent if none are set"`
+	Auto    SavingsSum      `json:"auto" doc:"The days in mode Auto: what really happened, compared with a simulation of the autoscalers alone"`
+	Shadow  SavingsSum      `json:"shadow" doc:"The days in mode Shadow: a simulation of mode Auto, compared with what really happened"`
+	Days    []SavingsDay    `json:"days" nullable:"false" doc:"The days that have results, the oldest first"`
+	Items   []SavingsItem   `json:"items" nullable:"false" doc:"The namespaces or services, sorted by name. One that had both modes is there twice"`
+	OffPeak []OffPeakSaving `json:"offPeak,omitempty" doc:"The ten workloads without offPeakMinReplicas that would save most with it, the largest saving first; absent if none would save 5 %"`
+	Total   int             `json:"total" doc:"The number of items on all pages"`
+	Next    string          `json:"next,omitempty" doc:"Cursor of the next page of items; absent on the last"`
+	Loading bool            `json:"loading,omitempty" doc:"Whether the server has just started, and has not read the oldest days yet"`
 	Stale
 }
 
 // Month is the time for which money is given.
 const Month = 30 * 24 * time.Hour
+
+// OffPeakSaving is what a workload would save with the setting offPeakMinReplicas, by the last nightly tuning.
+type OffPeakSaving struct {
+	Component          ComponentID `json:"component"`
+	MinReplicas        int32       `json:"minReplicas" doc:"Its own minReplicas"`
+	OffPeakMinReplicas int32       `json:"offPeakMinReplicas" doc:"The value that was simulated: 3, or more for a PodDisruptionBudget"`
+	Days               int         `json:"days" doc:"The number of simulated days"`
+	BadMinutes         Change      `json:"badMinutes" doc:"The bad minutes of these days"`
+	ReplicaHours       Change      `json:"replicaHours" doc:"The replica-hours of these days"`
+	CostPerMonth       *Change     `json:"costPerMonth,omitempty" doc:"The price of what the pods request in 30 days at that rate; absent without prices, or if the requests are unknown"`
+}
+
+// Change is a simulated amount in mode Auto, with and without a setting.
+type Change struct {
+	With    float64 `json:"with" doc:"With the setting"`
+	Without float64 `json:"without" doc:"Under the present settings"`
+	Saved   float64 `json:"saved" doc:"without - with"`
+}
 
 // Prices are those of what pods request.
 type Prices struct {

@@ -126,7 +126,7 @@ func (r *Review) quietLoads() []float64 {
 		return r.made.quiet
 	}
 	p := r.past
-	series, ahead := p.Series[p.load()], offpeak.Ahead(schemas.DefaultStep, p.lead())
+	series, ahead := p.Series[p.load()], delay+offpeak.Ahead(schemas.DefaultStep, p.lead())
 	r.made.quiet = slices.Repeat([]float64{math.NaN()}, r.days*int(day/schemas.DefaultStep))
 	for i := range r.made.quiet {
 		end := r.start.Add(time.Duration(i) * schemas.DefaultStep)

@@ -23,6 +23,8 @@ type workload struct {
 	memory   string // request of a pod, "": none
 	cpuLimit string // "": none
 	hpas     int    // HorizontalPodAutoscalers of the user
+
+	minReplicas int // of each of them, 0: 1
 }
 
 // A pod of a workload asks for this much of the processor, and its autoscaler wants
@@ -89,10 +91,10 @@ kind: HorizontalPodAutoscaler
 metadata: {name: %[1]s-%[2]d}
 spec:
   scaleTargetRef: {apiVersion: apps/v1, kind: %[3]s, name: %[1]s}
-  minReplicas: 1
+  minReplicas: %[5]d
   maxReplicas: 8
   metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: %[4]d}}}]
-`, w.name, i, kind, utilization)
+`, w.name, i, kind, utilization, cmp.Or(w.minReplicas, 1))
 	}
 	return text
 }

@@ -53,6 +53,22 @@ func TestSavings(t *testing.T) {
 	p.silent()
 }
 
+func TestSavingsListWhatAnOffPeakMinimumWouldSave(t *testing.T) {
+	w := newWorld(t, setup{empty: true})
+	table := daily.Table{Day: noon.Truncate(24*time.Hour).AddDate(0, 0, -1)}
+	c := table.Of(schemas.ComponentID{Namespace: "team", Service: "shop", Component: "web"})
+	c.Balance = &daily.Balance{Starts: &daily.Starts{}, Requests: schemas.Requests{schemas.CPU: 1}}
+	c.Choice = &schemas.Choice{Days: 7, OffPeakSaving: &schemas.OffPeakSaving{MinReplicas: 3, Instead: 10, Without: schemas.Outcome{Hours: 1680}, With: schemas.Outcome{Hours: 980}}}
+	must(0, daily.Write(t.Context(), artifact.New(w.bucket, artifact.Options{}), "test", table))
+	must(0, w.server.Refresh(t.Context()))
+	p := newTab(t, desk)
+	p.open(w.url + "#/savings")
+	for _, text := range []string{"What a lower minimum in quiet hours would save", "3 instead of 10", "700 fewer", "980 instead of 1,680", "150.00 less"} {
+		p.sees(text)
+	}
+	p.silent()
+}
+
 // The time from loading the page to the 90 days of 1,000 components.
 func BenchmarkSavings(b *testing.B) {
 	w := newWorld(b, setup{empty: true})

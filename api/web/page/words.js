@@ -202,6 +202,7 @@ export function explain(d, zone, mode, live) {
     kind: 'outcome', title: reason(d.reason).title, replicas: d.minReplicas,
     text: outcome(d, at, mode),
   });
+  if (d.offPeak) steps.push({kind: 'live', title: 'Off-peak minimum', text: `In this decision, ${d.offPeak.message}.`, replicas: d.offPeak.minReplicas});
   if (d.live && mode !== 'Off') steps.push(liveStep(d.live, live, d.policy?.minReplicas));
   return steps;
 }
@@ -270,6 +271,9 @@ export function confirmAuto(components, many) {
   points.push(one
     ? `The floor stays between your minReplicas (${one.policy.minReplicas}) and your maxReplicas (${one.policy.maxReplicas}).`
     : 'Each floor stays between your own minReplicas and maxReplicas.');
+  if (components.some(c => c.policy.offPeakMinReplicas < c.policy.minReplicas)) {
+    points.push('The exception is offPeakMinReplicas: where it is set, minReplicas is lowered in quiet hours. If every part of self-scaling stops at night, it stays lowered until your next deployment.');
+  }
   points.push('Above the floor, the autoscaler still adds and removes pods.');
   points.push('Your own settings are restored when you leave Auto, or when forecasts stop.');
   return points;

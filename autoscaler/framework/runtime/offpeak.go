@@ -33,11 +33,11 @@ func planOffPeak(r *Result, interval time.Duration) {
 		load = schemas.Custom
 	}
 	series := c.Series[load]
-	if series == nil || c.Now.Sub(series.End()) > series.Step {
+	if series == nil || c.Now.Sub(series.End()) >= 2*series.Step {
 		d.OffPeak = notLowered(d, "the newest usage is missing")
 		return
 	}
-	usage, doubt := offpeak.Load(series, ahead)
+	usage, doubt := offpeak.Load(series, c.Now.Sub(series.End())+ahead)
 	if doubt != "" {
 		d.OffPeak = notLowered(d, doubt)
 		return

@@ -30,11 +30,11 @@ const (
 	collapsed     = "the usage has suddenly fallen below half of the lowest ever seen at this time of the day, and the users may come back at once"
 )
 
-// Ahead returns the time after the end of the data whose load a minimum must serve: until the next decision, and
+// Ahead returns the time after a decision whose load a minimum must serve: until the next decision, and
 // until a pod that starts then is Ready.
 func Ahead(interval, leadTime time.Duration) time.Duration { return interval + leadTime + around }
 
-// Load returns the highest load that a minimum must serve from the end of a series on, or a doubt.
+// Load returns the highest load that a minimum must serve for some time after the end of a series, or a doubt.
 func Load(s *schemas.Series, ahead time.Duration) (load float64, doubt string) {
 	measured := s.Measured()
 	s = &measured

@@ -98,7 +98,7 @@ function Facts({c}) {
   return html`<dl class="facts">
     <${Fact} name="Replicas now"><b class="num">${c.currentReplicas ?? format.unknown}</b><//>
     ${c.plan && html`<${Fact} name="Largest increase ahead">${c.nextRise ? html`<span class="num">from ${c.nextRise.from} to ${format.count(c.nextRise.to, 'replica')}</span> <span class="sub">at ${format.near(format.instant(c.nextRise.at), now, zone)}</span>` : 'none planned'}<//>`}
-    <${Fact} name="Range of the floor"><span class="num">${p.minReplicas} to ${format.count(p.maxReplicas, 'replica')}</span><//>
+    <${Fact} name="Range of the floor"><span class="num">${p.minReplicas} to ${format.count(p.maxReplicas, 'replica')}</span>${p.offPeakMinReplicas < p.minReplicas && html` <span class="sub">down to ${p.offPeakMinReplicas} in quiet hours</span>`}<//>
     ${c.nextFloor && html`<${Fact} name="Next scheduled floor">${words.nextFloor(c.nextFloor, zone)} <span class="sub">${c.nextFloor.name}</span><//>`}
     <${Fact} name="Protection" title=${settings.protection}>${words.protection(p.protection)}<//>
     <${Fact} name="Budget" title=${settings.budget}>at most <span class="num">${words.budget(p)} %</span> more replica-hours <span class="sub">than the autoscaler alone</span><//>

@@ -4,6 +4,7 @@ import {html, useMemo} from '../lib.js';
 import * as address from '../address.js';
 import * as client from '../client.js';
 import * as format from '../format.js';
+import * as model from '../model.js';
 import {Chart, Table} from '../chart.js';
 import {useQuery} from '../data.js';
 import {Choice, Empty, Heading, Loaded, toast} from '../ui.js';
@@ -50,7 +51,8 @@ export function Savings() {
     <${Loaded} query=${query} what="The savings" rows=${8}>${data => (data.sumOf(data).knownDays === 0
       ? html`<div class="card"><${Empty} title=${`No results for mode ${data.mode} in this period`}>Results appear once a workload has had floors in this mode, which takes a day of history.<//></div>`
       : html`<${Totals} data=${data} /><${Days} data=${data} chosen=${chosen} choose=${choose} /><${Items} data=${data} chosen=${chosen} choose=${choose} />
-        ${data.more && html`<p class="more"><button type="button" onClick=${() => choose({pages: String(pages + 1)})}>Show more of ${whole(data.total)}</button></p>`}`)}<//>`;
+        ${data.more && html`<p class="more"><button type="button" onClick=${() => choose({pages: String(pages + 1)})}>Show more of ${whole(data.total)}</button></p>`}`)}<//>
+    ${query.data?.offPeak && html`<${OffPeak} data=${query.data} />`}`;
 }
 
 export function Change({of, measure: m}) {
@@ -106,4 +108,20 @@ function Items({data, chosen, choose}) {
         ${all.map(m => html`<td class="right" data-label=${m.label} key=${m.value}><${Change} of=${x} measure=${m} /></td>`)}
         <td class="right num" data-label="Days with data">${x.knownDays}</td></tr>`)}</tbody>
     </table></div>`;
+}
+
+// OffPeak lists the workloads that would save most with a lower minimum in quiet hours.
+function OffPeak({data}) {
+  const all = sums(data.prices).filter(m => ['badMinutes', 'replicaHours', 'costPerMonth'].includes(m.value));
+  const compared = (x, m) => ({[m.value]: x[m.value] && {...x[m.value], alone: x[m.value].without}});
+  return html`<section aria-labelledby="off-peak"><div class="toolbar"><h2 id="off-peak">What a lower minimum in quiet hours would save</h2></div>
+    <p class="sub">${`This is a simulation of the last ${format.count(data.offPeak[0].days, 'day')} in mode Auto, with and without the setting offPeakMinReplicas.`
+      + ' If every part of self-scaling stops at night, the autoscaler scales from the lowered minimum until your next deployment or selfscale release.'}</p>
+    <div class="card flush"><table class="list savings">
+      <thead><tr><th scope="col">Workload</th><th scope="col" class="right">Minimum</th>${all.map(m => html`<th scope="col" class="right" key=${m.value}>${m.label}</th>`)}</tr></thead>
+      <tbody>${data.offPeak.map(x => html`<tr key=${model.hash(x.component)}>
+        <th scope="row"><a href=${model.hash(x.component)}>${x.component.component}</a><span class="sub">${[x.component.namespace, x.component.service].filter(Boolean).join(' / ')}</span></th>
+        <td class="right num" data-label="Minimum">${x.offPeakMinReplicas} instead of ${x.minReplicas}</td>
+        ${all.map(m => html`<td class="right" data-label=${m.label} key=${m.value}><${Change} of=${compared(x, m)} measure=${m} /></td>`)}</tr>`)}</tbody>
+    </table></div></section>`;
 }

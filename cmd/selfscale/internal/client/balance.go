@@ -48,7 +48,10 @@ func Balance(ctx context.Context, o cli.BalanceOptions, c cli.Console) error {
 	if err != nil {
 		return err
 	}
-	return tellMoney(c, savings, q.Service)
+	if err := tellMoney(c, savings, q.Service); err != nil {
+		return err
+	}
+	return tellOffPeak(c, o.Output, savings.OffPeak, savings.Prices)
 }
 
 // tellMoney says what each mode saves or costs in a month, if the installation has prices. Savings are known for

@@ -44,6 +44,19 @@ func TestBalanceEndsWithTheMoneyOfAMonth(t *testing.T) {
 	}
 }
 
+func TestSavingsListWhatAnOffPeakMinimumWouldSave(t *testing.T) {
+	got, err := ask(t, map[string]string{
+		"GET /v1/savings": `{"prices": {"currency": "CHF"}, "items": [{"service": "shop", "mode": "Auto"}], "offPeak": [{"component": {"namespace": "prod", "service": "shop", "component": "web"}, "minReplicas": 17, "offPeakMinReplicas": 3, "days": 7,` +
+			`"replicaHours": {"with": 2000, "without": 3000, "saved": 1000}, "costPerMonth": {"saved": 42.5}}]}`,
+	}, func(o cli.ServerOptions, c cli.Console) error {
+		return client.Savings(context.Background(), cli.SavingsOptions{ServerOptions: o}, c)
+	})
+	got = strings.Join(strings.Fields(got), " ")
+	if err != nil || !strings.Contains(got, "CHF A MONTH prod/shop/web 17 3 1000 of 3000 42.50") || !strings.HasSuffix(got, "selfscale manage prod/shop/web --off-peak-min 3") {
+		t.Errorf("%v\n%s", err, got)
+	}
+}
+
 // A program reads the days as it reads every other list.
 func TestBalanceIsAList(t *testing.T) {
 	got, err := ask(t, map[string]string{"GET /v1/balance": `{"days": [{"day": "2026-03-08T00:00:00Z"}], "components": []}`}, func(o cli.ServerOptions, c cli.Console) error {

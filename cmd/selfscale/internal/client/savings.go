@@ -20,10 +20,11 @@ import (
 // savings is the answer of selfscale savings in JSON and YAML.
 type savings struct {
 	cli.List[wire.SavingsItem]
-	Days   int             `json:"days"`
-	Prices *wire.Prices    `json:"prices,omitempty"`
-	Auto   wire.SavingsSum `json:"auto"`
-	Shadow wire.SavingsSum `json:"shadow"`
+	Days    int                  `json:"days"`
+	Prices  *wire.Prices         `json:"prices,omitempty"`
+	Auto    wire.SavingsSum      `json:"auto"`
+	Shadow  wire.SavingsSum      `json:"shadow"`
+	OffPeak []wire.OffPeakSaving `json:"offPeak,omitempty"`
 }
 
 // Savings is selfscale savings for groups of workloads.
@@ -40,7 +41,7 @@ func Savings(ctx context.Context, o cli.SavingsOptions, c cli.Console) error {
 	if all.Loading {
 		fmt.Fprintln(c.Log, "Warning: the server has just started, and has not read the oldest days yet.")
 	}
-	out := savings{List: cli.List[wire.SavingsItem]{Items: all.Items}, Days: o.Days, Prices: all.Prices, Auto: all.Auto, Shadow: all.Shadow}
+	out := savings{List: cli.List[wire.SavingsItem]{Items: all.Items}, Days: o.Days, Prices: all.Prices, Auto: all.Auto, Shadow: all.Shadow, OffPeak: all.OffPeak}
 	none := "There are no results yet. They appear once a workload has had floors, which takes a day of usage."
 	if o.Selector != "" || o.Attention {
 		chosen, err := api.filtered(ctx, o.Filter, "")
@@ -59,7 +60,10 @@ func Savings(ctx context.Context, o cli.SavingsOptions, c cli.Console) error {
 		_, err := io.WriteString(c.Out, wrap(none, "", c.LineWidth()))
 		return err
 	}
-	return out.tell(c, o.Output)
+	if err := out.tell(c, o.Output); err != nil {
+		return err
+	}
+	return tellOffPeak(c, o.Output, out.OffPeak, out.Prices)
 }
 
 // keep leaves the groups of some components, and their totals.
@@ -69,6 +73,7 @@ func (s *savings) keep(components []wire.Component) {
 		groups[service{components[i].ID.Namespace, components[i].ID.Service}] = true
 	}
 	s.Items = slices.DeleteFunc(s.Items, func(x wire.SavingsItem) bool { return !groups[service{x.Namespace, x.Service}] })
+	s.OffPeak = slices.DeleteFunc(s.OffPeak, func(x wire.OffPeakSaving) bool { return !groups[service{x.Component.Namespace, x.Component.Service}] })
 	s.Auto, s.Shadow = wire.SavingsSum{}, wire.SavingsSum{}
 	for _, x := range s.Items {
 		if x.Mode == schemas.Auto {
@@ -102,6 +107,35 @@ func (s *savings) tell(c cli.Console, form string) error {
 		text.WriteString("To see money, set the Helm value prices.\n")
 	}
 	_, err := io.WriteString(c.Out, "\n"+text.String())
+	return err
+}
+
+// tellOffPeak lists the workloads that would save most with an off-peak minimum.
+func tellOffPeak(c cli.Console, form string, list []wire.OffPeakSaving, prices *wire.Prices) error {
+	if len(list) == 0 {
+		return nil
+	}
+	columns := []cli.Column{cli.Left("\nWORKLOAD"), cli.Right("MIN\nREPLICAS"), cli.Right("OFF-PEAK\nMINIMUM"), cli.Right("REPLICA-HOURS\nSAVED")}
+	if prices != nil {
+		columns = append(columns, cli.Right("SAVED\n"+strings.TrimSpace(prices.Currency+" A MONTH")))
+	}
+	t := cli.NewTable(columns...)
+	for _, x := range list {
+		row := []string{name(x.Component), fmt.Sprint(x.MinReplicas), fmt.Sprint(x.OffPeakMinReplicas), fmt.Sprintf("%s of %s", hours(x.ReplicaHours.Saved), hours(x.ReplicaHours.Without)), "unknown"}
+		if x.CostPerMonth != nil {
+			row[4] = fmt.Sprintf("%.2f", x.CostPerMonth.Saved)
+		}
+		t.Row(row[:len(columns)]...)
+	}
+	first := list[0]
+	lead := fmt.Sprintf("These workloads would save most if self-scaling could lower their minReplicas in quiet hours. In a simulation of the last %d days, that added no bad minute:", first.Days)
+	if _, err := fmt.Fprintf(c.Out, "\n%s\n", wrap(lead, "", c.LineWidth())); err != nil {
+		return err
+	}
+	if err := show(c, form, t); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(c.Out, "To allow it for the first one, run:\n  selfscale manage %s --off-peak-min %d\n", name(first.Component), first.OffPeakMinReplicas)
 	return err
 }
 

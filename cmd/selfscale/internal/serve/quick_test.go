@@ -91,7 +91,8 @@ func (q *quick) minute() {
 			}
 		}
 		if o := d.OffPeak; o.Lowers(now) {
-			if readings, _ := q.cluster.Recent(d.Component); floor.Doubt(o.MinReplicas, o.PerPod, readings) != "" {
+			readings, _ := q.cluster.Recent(d.Component)
+			if floor.Doubt(o.MinReplicas, o.PerPod, readings) != "" || slices.Contains(q.cluster.Source().RecentMisses(d.Component, d.Policy.SLO, 5), 1) {
 				floors[d.Component] = schemas.LiveFloor{Replicas: d.Policy.MinReplicas}
 			}
 		}
