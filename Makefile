@@ -9,6 +9,7 @@ STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 CYCLONEDX := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.17.0
+ARGOCD := 3.4.3
 
 # The build tags of all tests.
 TAGS := apiserver,closedloop,compat,demo,e2e,gitops,load,measure,minio,nginx,page,prometheus,release,report,schemathesis
@@ -31,7 +32,7 @@ E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|OffPeak|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
+.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-argocd test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-mixtures test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
 
 ##@ Everyday
 
@@ -154,6 +155,13 @@ test-writes: ## write a thousand floors with a working and a silent webhook, and
 test-tenants: ## deploy a team's chart with Helm 4, delete a watched namespace, replace a stuck pod and change 1,000 policies, on a real API server (about 5 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale
 	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'WaitsForUs|ADeletedNamespace|AWatchedNamespace|AnOldCRD|ManageBySelector|ACorrectedRelease' . -args -selfscale '$(abspath bin/selfscale)'
+
+test-argocd: ## let Argo CD's own controller sync autoscalers under floors, and install and remove examples/gitops; needs micromamba (about 5 minutes)
+	$(GO) build -o bin/ ./cmd/selfscale
+	test -x bin/argocd/bin/argocd || micromamba create --yes --quiet --prefix '$(abspath bin/argocd)' --channel conda-forge argocd-cli=$(ARGOCD) redis-server
+	source="$$($(GO) mod download -json github.com/argoproj/argo-cd/v3@v$(ARGOCD) | sed -n 's/.*"Dir": "\(.*\)".*/\1/p')" && tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && \
+		for test in TestArgoCD TestArgoCDInstallsAndRemovesUs; do PATH="$$tools:$(abspath bin/argocd/bin):$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run "^$$test$$" . \
+		-args -selfscale '$(abspath bin/selfscale)' -argocd argocd -argocd-crds "$$source/manifests/crds" || exit; done
 
 test-standalone: ## measure standalone with WORKLOADS=1000 on kwok, and with a tenth of them (about 15 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale

@@ -30,7 +30,7 @@ metadata: {name: argocd}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: argocd-cm, labels: {app.kubernetes.io/part-of: argocd}}
-data: {resource.inclusions: "[{apiGroups: [autoscaling], kinds: ['*'], clusters: ['*']}]"}
+data: {resource.inclusions: "[{apiGroups: [%s], kinds: ['*'], clusters: ['*']}]"}
 ---
 apiVersion: v1
 kind: Secret
@@ -45,7 +45,7 @@ stringData: {name: test, server: %q, config: '{"bearerToken": %q, "tlsClientConf
 apiVersion: argoproj.io/v1alpha1
 kind: AppProject
 metadata: {name: default}
-spec: {sourceRepos: ["*"], destinations: [{server: "*", namespace: "*"}]}
+spec: {sourceRepos: ["*"], destinations: [{server: "*", namespace: "*"}], clusterResourceWhitelist: [{group: "*", kind: "*"}]}
 `
 
 type application struct {
@@ -75,13 +75,29 @@ spec:
 `, a.Name, annotations, folder, a.Namespace, ignored, options)
 }
 
+// startArgoCD applies some manifests, and runs Argo CD's controller and repository server until the test ends.
+func startArgoCD(t *testing.T, manifests string) {
+	check(t, do("", "kubectl", "apply", "--server-side", "--kustomize="+*argocdCRDs))
+	check(t, eventually(func() error { return do(manifests, "kubectl", "apply", "--namespace=argocd", "--filename=-") }))
+	redis, repository := freePort(), freePort()
+	t.Cleanup(daemon("redis-server", "--bind", "127.0.0.1", "--port", redis, "--save", ""))
+	t.Setenv("TMPDIR", folder)
+	t.Setenv("ARGOCD_GPG_ENABLED", "false")
+	t.Setenv("ARGOCD_FAKE_IN_CLUSTER", "true")
+	t.Setenv("ARGOCD_BINARY_NAME", "argocd-repo-server")
+	t.Cleanup(daemon(*argocd, "--address=127.0.0.1", "--port="+repository, "--metrics-address=127.0.0.1", "--metrics-port="+freePort(), "--redis=127.0.0.1:"+redis, "--disable-tls"))
+	t.Setenv("ARGOCD_BINARY_NAME", "argocd-application-controller")
+	t.Cleanup(daemon(*argocd, "--namespace=argocd", "--repo-server=127.0.0.1:"+repository, "--repo-server-plaintext", "--metrics-port="+freePort(), "--redis=127.0.0.1:"+redis))
+	time.Sleep(10 * time.Second)
+}
+
 // Argo CD's own controller and repository server keep the autoscalers, with selfHeal.
 func TestArgoCD(t *testing.T) {
 	if *argocd == "" {
-		t.Skip("by hand, with -argocd")
+		t.Skip("make test-argocd runs it")
 	}
 	var all []*application
-	manifests := fmt.Sprintf(argocdSettings, config.Host, config.BearerToken)
+	manifests := fmt.Sprintf(argocdSettings, "autoscaling", config.Host, config.BearerToken)
 	for _, way := range ways {
 		for _, side := range []string{"client", "server"} {
 			for _, recipe := range []string{"diff", "plain", "left-out", "ignored"} {
@@ -143,18 +159,7 @@ func TestArgoCD(t *testing.T) {
 		}
 	}
 	commit()
-	check(t, do("", "kubectl", "create", "--kustomize="+*argocdCRDs))
-	check(t, eventually(func() error { return do(manifests, "kubectl", "apply", "--namespace=argocd", "--filename=-") }))
-	redis, repository := freePort(), freePort()
-	defer daemon("redis-server", "--bind", "127.0.0.1", "--port", redis, "--save", "")()
-	t.Setenv("TMPDIR", folder)
-	t.Setenv("ARGOCD_GPG_ENABLED", "false")
-	t.Setenv("ARGOCD_FAKE_IN_CLUSTER", "true")
-	t.Setenv("ARGOCD_BINARY_NAME", "argocd-repo-server")
-	defer daemon(*argocd, "--address=127.0.0.1", "--port="+repository, "--metrics-address=127.0.0.1", "--metrics-port="+freePort(), "--redis=127.0.0.1:"+redis, "--disable-tls", "--client-ca-path=")()
-	t.Setenv("ARGOCD_BINARY_NAME", "argocd-application-controller")
-	defer daemon(*argocd, "--namespace=argocd", "--repo-server=127.0.0.1:"+repository, "--repo-server-plaintext", "--metrics-port="+freePort(), "--redis=127.0.0.1:"+redis)()
-	time.Sleep(10 * time.Second)
+	startArgoCD(t, manifests)
 	settle()
 	for _, floor := range []int32{6, 8} {
 		for _, a := range all {
