@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -9,7 +10,7 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// restoreMinimums ends the off-peak minimum of each component in doubt, until its next decision. It raises the
+// restoreMinimums ends the off-peak minimum of each component in doubt. It raises the
 // live floor of such a component to the user's minReplicas, which is the signal for that.
 func (c *Controller) restoreMinimums(ctx context.Context, floors map[schemas.ComponentID]schemas.LiveFloor, decisions map[schemas.ComponentID]*schemas.Decision, recent readingsOf, now time.Time) {
 	c.mu.Lock()
@@ -26,14 +27,15 @@ func (c *Controller) restoreMinimums(ctx context.Context, floors map[schemas.Com
 		if !lowers(d) {
 			continue
 		}
-		known := c.doubts[x.ID]
-		if !known.decided.Equal(d.Time) {
-			known = doubt{d.Time, doubtAbout(x, d, recent, missing[x.ID], now)}
-			if known.why == "" {
-				continue
-			}
-			c.config.Notify(Notice{x.ID.Namespace, x.ID.Service, false, "OffPeakEnded", fmt.Sprintf("%s: restoring your own minReplicas of %d, because %s", x.ID.Component, d.Policy.MinReplicas, known.why)})
+		known, why := c.doubts[x.ID], doubtAbout(x, d, recent, missing[x.ID], now)
+		restored := x.MinReplicas != nil && *x.MinReplicas >= d.Policy.MinReplicas
+		if why == "" && (restored || !known.decided.Equal(d.Time)) { // otherwise the write has yet to succeed
+			continue
 		}
+		if known.why == "" && !restored {
+			c.config.Notify(Notice{x.ID.Namespace, x.ID.Service, false, "OffPeakEnded", fmt.Sprintf("%s: restoring your own minReplicas of %d, because %s", x.ID.Component, d.Policy.MinReplicas, why)})
+		}
+		known = doubt{d.Time, cmp.Or(why, known.why)}
 		doubted[x.ID] = known
 		if floors[x.ID].Replicas < d.Policy.MinReplicas {
 			floors[x.ID] = schemas.LiveFloor{Replicas: d.Policy.MinReplicas, Message: known.why}

@@ -63,6 +63,9 @@ func TestADoubtBetweenRunsRestoresTheMinimum(t *testing.T) {
 			usage = calm
 			w.turn("live")
 			same(t, "after it, in case that write has failed", int32(10), w.cluster.live[web("web")].Replicas)
+			w.cluster.components = []controller.Component{{ID: web("web"), Mode: schemas.Auto, Least: 10, MinReplicas: floor(10)}}
+			w.turn("components", "live")
+			same(t, "once the minimum is restored", int32(0), w.cluster.live[web("web")].Replicas)
 			if told := w.told(); len(told) != 1 || !strings.HasPrefix(told[0], "OffPeakEnded") || !strings.Contains(told[0], says) {
 				t.Errorf("operators are told %q", told)
 			}

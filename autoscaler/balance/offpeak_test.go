@@ -50,7 +50,7 @@ func TestABalanceHasTheSavingOfAnOffPeakMinimum(t *testing.T) {
 
 	shadow.CPU[2*hour] = 1.4
 	shadow.Shadow(decisions)
-	if got := shadow.Decided[2*hour:][:16]; got[0] != 3 || slices.Max(got[1:15]) != 0 || got[15] != 3 {
-		t.Errorf("after a surge in mode Shadow, the floors are %v; want the user's value until the next decision", got)
+	if got := shadow.Decided[2*hour:][:31]; got[0] != 3 || slices.Max(got[1:30]) != 0 || got[30] != 3 {
+		t.Errorf("after a surge in mode Shadow, the floors are %v; want the user's value until the second next decision", got)
 	}
 }

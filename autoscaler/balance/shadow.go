@@ -39,7 +39,8 @@ type decided struct {
 // quiet is the off-peak minimum of a decision, which takes the place of the floors up to the user's own.
 type quiet struct {
 	schemas.OffPeak
-	own int32
+	own     int32
+	decided time.Time
 }
 
 type terms struct {
@@ -54,7 +55,7 @@ func (s *shadow) add(d *schemas.Decision) {
 	}
 	next := decided{at: d.Time, until: d.Time.Add(valid)}
 	if d.OffPeak.Lowers(d.Time) {
-		next.quiet = &quiet{*d.OffPeak, d.Policy.MinReplicas}
+		next.quiet = &quiet{*d.OffPeak, d.Policy.MinReplicas, d.Time}
 		next.quiet.Message = "" // a day has a hundred decisions
 	}
 	if !d.Reason.HasFloor() {
@@ -82,16 +83,18 @@ func (s *shadow) floors(p *Past) []int32 {
 	out := make([]int32, len(p.Pods))
 	at := func(minute int) time.Time { return p.Start.Add(time.Duration(minute) * time.Minute) }
 	var follower live.Follower
-	var ended *quiet
+	var backoff time.Time // decisions before it lower nothing
 	for i, d := range s.decided {
 		if i+1 < len(s.decided) && s.decided[i+1].at.Before(d.until) {
 			d.until = s.decided[i+1].at
 		}
 		for m := int(max(0, d.at.Sub(p.Start)+time.Minute-1) / time.Minute); m < len(out) && at(m).Before(d.until); m++ {
 			out[m] = d.floor
-			if q := d.quiet; q != nil && q != ended && p.doubts(q, m) {
-				ended = q
-			} else if q != nil && q != ended && d.floor <= q.own {
+			switch q := d.quiet; {
+			case q == nil || !q.Lowers(at(m)):
+			case m > 0 && floor.Doubt(q.MinReplicas, q.PerPod, p.followed(q.Metric, m)) != "": // the first minute has no reading before it
+				backoff = at(m).Add(floor.DoubtBackoff)
+			case d.floor <= q.own && !q.decided.Before(backoff):
 				out[m] = q.MinReplicas
 			}
 			if d.live != nil { // the controller knows the usage of the minute before
@@ -107,11 +110,6 @@ func (s *shadow) floors(p *Past) []int32 {
 	}
 	s.start, s.known = p.Start, out
 	return out
-}
-
-// doubts reports whether the controller would end an off-peak minimum in a minute.
-func (p *Past) doubts(q *quiet, minute int) bool {
-	return !q.Lowers(p.at(minute)) || floor.Doubt(q.MinReplicas, q.PerPod, p.followed(q.Metric, minute)) != ""
 }
 
 // followed returns the readings of a metric before a minute or, without its name, those of the CPU usage.

@@ -140,7 +140,7 @@ func (r *Review) quietLoads() []float64 {
 }
 
 // minimums returns the function for [replay.Override.Minimum] under a setting, or nil. As in an installation, a
-// decision lowers the minimum, and a doubt of the controller restores it until the next one. Scheduled has the
+// decision lowers the minimum, and a doubt of the controller restores it until one after its backoff. Scheduled has the
 // floors that people have scheduled.
 func (r *Review) minimums(s setting, scheduled []int32) func(minute int) int32 {
 	p := r.past
@@ -149,17 +149,24 @@ func (r *Review) minimums(s setting, scheduled []int32) func(minute int) int32 {
 	}
 	const every = int(schemas.DefaultStep / time.Minute)
 	loads, readings, perPod := r.quietLoads(), p.readings(), p.perPod(p.load(), p.capacity(p.load()))
-	var lowered int32
+	var decided int32
+	var lowered bool
+	backoff := 0 // the first minute after it
 	return func(minute int) int32 {
 		if minute%every == int(delay/time.Minute) {
-			lowered = 0
+			decided = 0
 			if load := loads[minute/every]; !math.IsNaN(load) && slices.Max(scheduled[minute:min(minute+every, len(scheduled))]) == 0 {
-				lowered = offpeak.Replicas(load, s.offPeak, perPod, p.OffPeakMin)
+				decided = offpeak.Replicas(load, s.offPeak, perPod, p.OffPeakMin)
 			}
+			lowered = minute >= backoff
 		}
-		if lowered > 0 && floor.Doubt(lowered, perPod, []float64{readings.At(r.seen(minute - 1)), readings.At(r.seen(minute))}) != "" {
-			lowered = 0
+		if 0 < decided && decided < p.Workload.MinReplicas && floor.Doubt(decided, perPod, []float64{readings.At(r.seen(minute - 1)), readings.At(r.seen(minute))}) != "" {
+			lowered = false
+			backoff = minute + int(floor.DoubtBackoff/time.Minute)
 		}
-		return lowered
+		if !lowered {
+			return 0
+		}
+		return decided
 	}
 }

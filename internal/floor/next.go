@@ -267,13 +267,12 @@ func (r Record) own(d *schemas.Decision, target Value) Record {
 func (r Record) follow(in Intent, now time.Time) (Record, Outcome) {
 	live := in.Live
 	reset := !r.Owned && slices.ContainsFunc(r.Fields[:], func(f Field) bool { return f.Reset })
-	ends := r.OffPeak.Lowers() && live.Replicas >= r.OffPeak.Instead
+	offPeak := r.OffPeak.under(live.Replicas, now)
+	ends := offPeak != r.OffPeak
 	if r.Live == nil && !ends || !now.Before(r.Expires) || reset {
 		return r, Outcome{Untouched: true}
 	}
-	if ends {
-		r.OffPeak = OffPeak{}
-	}
+	r.OffPeak = offPeak
 	if r.Live == nil {
 		return r.apply(&in, now)
 	}

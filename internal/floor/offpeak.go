@@ -18,8 +18,14 @@ type OffPeak struct {
 	Until             time.Time
 }
 
-// offPeakBackoff is the time for which the user's minReplicas stays after a deployment or an event.
-const offPeakBackoff = time.Hour
+const (
+	// offPeakBackoff is the time for which the user's minReplicas stays after a deployment or an event.
+	offPeakBackoff = time.Hour
+	// DoubtBackoff is the same after a doubt of the controller. It outlasts the next run, which may not see the cause.
+	// While the doubt lasts, the backoff is renewed after renewBackoff.
+	DoubtBackoff = 20 * time.Minute
+	renewBackoff = 4 * time.Minute
+)
 
 // offPeakOf returns what a decision asks for at an instant.
 func offPeakOf(d *schemas.Decision, now time.Time) OffPeak {
@@ -69,7 +75,7 @@ func (o OffPeak) replace(planned int32) int32 {
 // The forms of an entry in an annotation.
 const (
 	loweredLayout = "off-peak %d instead of %d until %s"
-	backoffLayout = "no off-peak until %s"
+	backoffLayout = "no off-peak below %d until %s"
 )
 
 // String formats the value for an annotation. It is empty for the zero value.
@@ -78,7 +84,7 @@ func (o OffPeak) String() string {
 	case o.Lowers():
 		return fmt.Sprintf(loweredLayout, o.Replicas, o.Instead, until)
 	case o.backsOff():
-		return fmt.Sprintf(backoffLayout, until)
+		return fmt.Sprintf(backoffLayout, o.Instead, until)
 	}
 	return ""
 }
@@ -90,7 +96,7 @@ func ParseOffPeak(text string) OffPeak {
 	_, err := fmt.Sscanf(text, loweredLayout, &o.Replicas, &o.Instead, &until)
 	if err != nil || o.Replicas < 1 {
 		o = OffPeak{}
-		_, err = fmt.Sscanf(text, backoffLayout, &until)
+		_, err = fmt.Sscanf(text, backoffLayout, &o.Instead, &until)
 	}
 	if err == nil {
 		o.Until, err = time.Parse(time.RFC3339, until)
@@ -108,11 +114,20 @@ func (r Record) doubted(in *Intent, now time.Time) (Record, bool) {
 	event := r.Event.Replicas > 0 || in.Action == Schedule && in.Event.Replicas > 0 // also one below the user's value
 	switch {
 	case before.Lowers() && (deployed || event):
-		r.OffPeak = OffPeak{Until: now.Add(offPeakBackoff)}
+		r.OffPeak = OffPeak{Instead: before.Instead, Until: now.Add(offPeakBackoff)}
 	case !now.Before(before.Until), before.Lowers() && (in.Action == Untune || r.ownMinimum() > before.Instead):
 		r.OffPeak = OffPeak{}
 	}
 	return r, r.OffPeak != before
+}
+
+// under returns what is left under a live floor. One that reaches the user's minReplicas is the controller's doubt.
+func (o OffPeak) under(live int32, now time.Time) OffPeak {
+	due := o.Lowers() || o.backsOff() && o.Until.Sub(now) <= DoubtBackoff-renewBackoff
+	if due && live >= o.Instead {
+		return OffPeak{Instead: o.Instead, Until: now.Add(DoubtBackoff)}
+	}
+	return o
 }
 
 // lowestMinimum returns the minReplicas that the autoscaler has without floors.

@@ -50,7 +50,8 @@ func TestTheLifeOfAnOffPeakMinimum(t *testing.T) {
 		"a run without it ends it":                {{15, decide(10, 60), 10}},
 		"a run that is too late lowers nothing":   {{25, lower(0), 10}},
 		"a live floor counts above it":            {{1, follow(6), 6}, {2, follow(2), 3}},
-		"a live floor at the user's value":        {{1, follow(10), 10}, {2, follow(0), 10}, {15, lower(15), 3}},
+		"a live floor at the user's value":        {{1, follow(10), 10}, {2, follow(0), 10}, {15, lower(15), 10}, {30, lower(30), 3}},
+		"a doubt that lasts outlasts each run":    {{1, follow(10), 10}, {14, follow(10), 10}, {15, lower(15), 10}, {29, follow(10), 10}, {30, lower(30), 10}, {45, lower(45), 10}, {60, lower(60), 3}},
 		"an event below the user's value ends it": {{1, schedule(5, 10), 10}, {15, lower(15), 10}, {50, lower(50), 10}, {61, lower(61), 3}},
 		"an event above it leaves the user's":     {{1, schedule(12, 10), 12}, {10, tick, 10}},
 		"a controller that leaves ends it":        {{1, floor.Intent{Action: floor.Untune}, 10}, {2, tick, 10}},
@@ -111,7 +112,7 @@ func TestWithoutTheSettingNothingGoesBelowTheUsersMinimum(t *testing.T) {
 }
 
 func TestAnOffPeakMinimumInAnAnnotation(t *testing.T) {
-	for _, o := range []floor.OffPeak{{}, {Replicas: 3, Instead: 10, Until: noon}, {Until: noon}} {
+	for _, o := range []floor.OffPeak{{}, {Replicas: 3, Instead: 10, Until: noon}, {Instead: 10, Until: noon}} {
 		if got := floor.ParseOffPeak(o.String()); got != o {
 			t.Errorf("%q is read as %+v", o, got)
 		}

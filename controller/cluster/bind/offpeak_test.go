@@ -112,7 +112,7 @@ func TestWhatEndsAnOffPeakMinimumLeavesNoTrace(t *testing.T) {
 			eachNight(t, func(t *testing.T, n *quietNight) {
 				end(n)
 				n.want("at once", 6)
-				n.tick(time.Minute)
+				n.tick(25 * time.Minute)
 				n.wantRestored("afterwards")
 			})
 		})

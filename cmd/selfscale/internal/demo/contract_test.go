@@ -286,8 +286,12 @@ var contract = map[string]func(s *subject){
 		s.decide(lowered, 2)
 		s.same("writes", []int{s.follow(0), s.follow(2), s.follow(0)}, []int{0, 1, 0})
 		s.has("after a live floor at the user's value", original)
+		s.reconcile(15, true)
 		s.decide(lowered, 2)
-		s.has("after the next run", "1-20 70% 0s")
+		s.has("after the next run", original)
+		s.reconcile(15, true)
+		s.decide(lowered, 2)
+		s.has("after the one after that", "1-20 70% 0s")
 		s.reconcile(0, false)
 		s.has("when the decision is no longer trusted", original)
 	},

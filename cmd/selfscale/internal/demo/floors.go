@@ -55,7 +55,7 @@ func (c *Cluster) write(id schemas.ComponentID, intent floor.Intent, now time.Ti
 	if err != nil {
 		return out, false, err
 	}
-	changed := r.Changes() || r.Live != before.Live
+	changed := r.Changes() || r.Live != before.Live || r.OffPeak != before.OffPeak
 	for i := range r.Fields {
 		r.Fields[i].Live = r.Fields[i].Desired
 	}
