@@ -47,7 +47,7 @@ func TestSavings(t *testing.T) {
 	p.click("button", "Download CSV")
 	p.until("there is a file", `window.file`)
 	var file string
-	if p.eval(`file.text()`, &file); !strings.HasSuffix(file, "team-0,service-2,Auto,2021-10-16,7,false,14,84,70,658,700,42,280,210,-70,32.9,35,2.1\n") {
+	if p.eval(`file.text()`, &file); !strings.HasSuffix(file, "team-0,service-2,Auto,2021-10-16,7,false,14,84,70,658,700,42,280,210,-70,32.9,35,2.1,141,150,9,EUR\n") {
 		t.Errorf("the file is\n%s", file)
 	}
 	p.silent()
