@@ -111,6 +111,26 @@ func newSized(seed int) sized {
 	return w
 }
 
+// oversized returns a workload that only smaller pods make cheaper, so that it gets two patches.
+func oversized() sized {
+	w := sized{name: "large", peak: 900 << 20}
+	w.manifests = `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: large}
+spec: {selector: {matchLabels: {app: large}}, template: {metadata: {labels: {app: large}}, spec: {containers: [{name: app, image: none, resources: {requests: {cpu: 2000m, memory: 1Gi}}}]}}}
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: large}
+spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: large}, minReplicas: 3, maxReplicas: 40, metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 70}}}]}
+---
+`
+	for hour := range 9 * 24 {
+		w.rows += fmt.Sprintf("%d,sizes,large,app,0.3,2000m,%d,%d,0\n", 1775433600+3600*hour, 1<<30, w.peak)
+	}
+	return w
+}
+
 var (
 	patchCommand = regexp.MustCompile(`(?m)^# kubectl patch (\w+) (\w+) -n sizes --type json `)
 	patchable    = map[string]schema.GroupVersionResource{
@@ -126,8 +146,11 @@ func TestEachWrittenPatchApplies(t *testing.T) {
 		check(t, do("", "go", "-C", "../..", "build", "-o", program, "./cmd/selfscale"))
 	}
 	peaks, manifests, rows := map[string]int64{}, "", []string{"time,namespace,workload,container,cpu,cpu_request,memory_request,memory_peak,oom_kills\n"}
+	all := []sized{oversized()}
 	for seed := range *generated {
-		w := newSized(seed)
+		all = append(all, newSized(seed))
+	}
+	for _, w := range all {
 		peaks[w.name], manifests, rows = w.peak, manifests+w.manifests, append(rows, w.rows)
 	}
 	check(t, do("", "kubectl", "create", "namespace", "sizes"))
