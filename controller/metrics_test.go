@@ -41,19 +41,19 @@ func TestMetrics(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(m)
 	want := `
-# HELP selfscaling_components Components that were found, by mode; unknown where their policy cannot be followed.
+# HELP selfscaling_components Workloads that were found, by mode; unknown where their policy cannot be followed.
 # TYPE selfscaling_components gauge
 selfscaling_components{mode="Auto"} 1
 selfscaling_components{mode="Off"} 1
 selfscaling_components{mode="Shadow"} 1
 selfscaling_components{mode="unknown"} 0
-# HELP selfscaling_components_in_conflict Components that are left alone because somebody else owns their number of replicas.
+# HELP selfscaling_components_in_conflict Workloads that are left alone because somebody else owns their number of replicas.
 # TYPE selfscaling_components_in_conflict gauge
 selfscaling_components_in_conflict 1
-# HELP selfscaling_components_without_series Components beyond the limit of those that have series of their own.
+# HELP selfscaling_components_without_series Workloads beyond the limit of those that have series of their own.
 # TYPE selfscaling_components_without_series gauge
 selfscaling_components_without_series 1
-# HELP selfscaling_decisions_total Decisions about components, by what became of them (Applied, Shadow, None, Error) and reason.
+# HELP selfscaling_decisions_total Decisions about workloads, by what became of them (Applied, Shadow, None, Error) and reason.
 # TYPE selfscaling_decisions_total counter
 selfscaling_decisions_total{action="Error",reason="PluginError"} 1
 selfscaling_decisions_total{action="Shadow",reason="FloorRaised"} 3
@@ -119,7 +119,7 @@ func TestAShortfallHasASeriesUntilItsDecisionExpires(t *testing.T) {
 	w.decide(schemas.FloorRaised, 5, "db", "web")
 	w.turn("store", "components")
 	const name = "selfscaling_max_replicas_shortfall"
-	w.must(testutil.CollectAndCompare(m, strings.NewReader(`# HELP `+name+` Pods that the forecast of the next day needs beyond maxReplicas. Other components have no series.
+	w.must(testutil.CollectAndCompare(m, strings.NewReader(`# HELP `+name+` Pods that the forecast of the next day needs beyond maxReplicas. Other workloads have no series.
 # TYPE `+name+` gauge
 `+name+`{component="web",namespace="default",service="shop"} 4
 `), name))

@@ -126,7 +126,7 @@ func policyPage() ([]byte, error) {
 
 This page is generated from the CustomResourceDefinition. ` + "`kubectl explain scalingpolicy.spec`" + ` shows the same.
 
-A ScalingPolicy holds the settings of one service, which is a group of workloads. self-scaling creates one for each service that it finds.
+A ScalingPolicy holds the settings of one group of workloads, which spec.service names. self-scaling creates one for each group that it finds.
 The *floor* is the minReplicas that self-scaling sets on a workload's autoscaler.
 
 ` + "```yaml" + `

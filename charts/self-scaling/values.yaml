@@ -63,9 +63,9 @@ store:
   # URL: ca=/etc/self-scaling/ca/ca.crt.
   existingCASecret: ""
 
-# How workloads are found and named. A component is one workload, and a service is a group of them.
+# How workloads are found and named.
 discovery:
-  # -- The labels of pods that name the service and the component. The first entry that
+  # -- The labels of pods that name the group and the workload. The first entry that
   # matches applies. An entry is aeros, assist-iot, aeros-orchestrator, recommended, or a
   # pair of label keys such as team.example/app=team.example/part. A workload without such
   # labels is found if it has an autoscaler, and goes by its own name.
@@ -75,7 +75,7 @@ discovery:
   # and to scale them.
   scalables: []
   # -- The end of the name of each ScalingPolicy that self-scaling creates, such as -found. Set it if
-  # your Helm charts bring policies with the names of their services.
+  # your Helm charts bring policies with the names of their groups.
   policySuffix: ""
 # -- Namespaces whose workloads are managed. Empty means all namespaces but those whose names begin with
 # kube-. With an empty list the chart creates ClusterRoles, and otherwise Roles.
@@ -116,11 +116,11 @@ backfill: 672h
 # occurrences, and not from usual days.
 # -- iCalendar files (RFC 5545). Each entry has the text (ics), or the name of a ConfigMap in the
 # namespace of the release (configMap) and its key (key). Without a key, all keys that end in
-# .ics count. service limits the calendar to one service. kind is holidays or events, if the
+# .ics count. service limits the calendar to one group of workloads. kind is holidays or events, if the
 # calendar does not say it itself:
 #   - {service: shop, kind: events, configMap: sales, key: autumn.ics}
 calendars: []
-# -- Time zones of the users of services, such as {service: shop, zone: Europe/Madrid}. An entry
+# -- Time zones of the users of groups of workloads, such as {service: shop, zone: Europe/Madrid}. An entry
 # without a service applies to all others. The default is UTC.
 timeZones: []
 
@@ -283,7 +283,7 @@ schedules:
 
 # Trainings besides those of the schedule.
 training:
-  # -- Starts a training when a component first has enough history, and when forecasts are no
+  # -- Starts a training when a workload first has enough history, and when forecasts are no
   # longer better than the usage of the day before.
   onDemand: true
   # -- The shortest time between such a training and the one before it.
