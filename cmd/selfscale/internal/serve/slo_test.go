@@ -175,11 +175,8 @@ func TestClosedLoopWithSLOUnderACautiousTarget(t *testing.T) {
 	with, alone, worst := x.judgeMisses(t, all)
 	t.Logf("FIGURE %d workloads at 50 %% whose pods are good up to %.0f %%: replica-hours from the second week on %+.1f, %+.1f, %+.1f and %+.1f %%; in the fifth %d missed minutes, alone %d; the worst week of any has %+d",
 		len(all), 100*all[0].Pods.Capacity, x.costOf(all, 7, 14), x.costOf(all, 14, 21), x.costOf(all, 21, 28), x.costOf(all, 28, 35), with, alone, worst)
-	// A workload that often misses its SLO spends the savings on floors, at the price that its protection names.
-	steady := slices.DeleteFunc(slices.Clone(all), func(w sim.Workload) bool { _, alone := x.missedIn(w.Component, 4); return alone > 5*7 })
-	t.Logf("FIGURE the %d of them that miss at most five minutes a day alone: %+.1f %% in the fifth week", len(steady), x.costOf(steady, 28, 35))
-	if !(x.costOf(steady, 28, 35) <= -25) || with > alone {
-		t.Error("want a quarter fewer replica-hours for those, and no more missed minutes for all")
+	if x.costOf(all, 28, 35) > -25 || with > alone {
+		t.Error("want a quarter fewer replica-hours in the fifth week, and no more missed minutes")
 	}
 }
 
