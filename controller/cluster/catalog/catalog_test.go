@@ -95,9 +95,9 @@ spec: {service: old, mode: Auto, profile: fast}
 	}
 	want := []string{
 		"default/shop/web: Auto 1..3, Deployment/web, profile classic, requests 0.5, Events at ScalingPolicy/shop",
-		"default/shop/api: Shadow 1..10, Deployment/api, requests 0.5, Events at ScalingPolicy/shop, problem: ScalingPolicy default/shop: component api: minReplicas (11) exceeds maxReplicas (10)",
+		"default/shop/api: Shadow 1..10, Deployment/api, requests 0.5, Events at ScalingPolicy/shop, problem: ScalingPolicy default/shop: workload api: minReplicas (11) exceeds maxReplicas (10)",
 		"default/bank/teller: Shadow 1..10, Deployment/teller, requests 0.5, Events at Deployment/teller, give back: the mode is Shadow",
-		`default/old/relic: Shadow 1..10, Deployment/relic, requests 0.5, Events at ScalingPolicy/old, problem: ScalingPolicy default/old: component relic: profile must be one of classic, default, but is "fast"`,
+		`default/old/relic: Shadow 1..10, Deployment/relic, requests 0.5, Events at ScalingPolicy/old, problem: ScalingPolicy default/old: workload relic: profile must be one of classic, default, but is "fast"`,
 		"default/odd/ball: Shadow 1..10, Deployment/ball, requests 0.5, Events at Deployment/ball, problem: ScalingPolicy default/later: json: cannot unmarshal array into",
 		"default/shop/gone: Shadow 1..10, component/default/shop/gone, Events at ScalingPolicy/shop, give back: it is not in the cluster, or not in a namespace that self-scaling watches and may read",
 		"default/bank/gone: Shadow 1..10, component/default/bank/gone, give back: it is not in the cluster, or not in a namespace that self-scaling watches and may read",

@@ -179,7 +179,7 @@ func TestDiscover(t *testing.T) {
 			c.Conflict = "Deployment/web is scaled by HorizontalPodAutoscaler/second and HorizontalPodAutoscaler/web"
 		})},
 		{"a policy that breaks a rule", workload("shop", "web", "") + policy("shop", "mode: Auto, minReplicas: 9, maxReplicas: 3"), seen("", func(c *controller.Component) {
-			c.Problem = "ScalingPolicy default/shop: component web: minReplicas (9) exceeds maxReplicas (3)"
+			c.Problem = "ScalingPolicy default/shop: workload web: minReplicas (9) exceeds maxReplicas (3)"
 		})},
 		{"a policy that cannot be read", workload("shop", "web", "") + policy("shop", "mode: Auto, maxReplicas: many"), seen("", func(c *controller.Component) {
 			c.Problem = "ScalingPolicy default/shop: json: cannot unmarshal string"
