@@ -415,7 +415,7 @@ status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
 	}{
 		{"the usage of containers", old, "container_cpu_usage_seconds_total", now, "must have the metric container_cpu_usage_seconds_total, but has no series of it: let it scrape /metrics/cadvisor of every kubelet"},
 		{"the owners of pods", old, "kube_pod_owner", now, "must have the metric kube_pod_owner, but has no series of it: let it scrape kube-state-metrics"},
-		{"this cluster", old, "", now, "has no usage of any component, such as pod ns/web-a"},
+		{"this cluster", old, "", now, "has no usage of any workload, such as pod ns/web-a"},
 		{"a pod that was made just now", young, "kube_pod_owner", now, ""},
 		{"pods", "", "kube_pod_owner", now, ""},
 		{"what was long ago", old, "kube_pod_owner", now.Add(-24 * time.Hour), ""},
