@@ -104,6 +104,8 @@ type Config struct {
 	ScalingEvents ScalingEvents
 	// Live, if not nil, makes /livez fail with its error. It is for a control loop in the same process.
 	Live func() error
+	// Measuring, if not nil, returns the error of the last reading of usage in the same process.
+	Measuring func() error
 	// Records, if not nil, is asked for runs that the submitter has forgotten.
 	Records Records
 	// Sweep, if not nil, deletes what the retention no longer keeps and returns how

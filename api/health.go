@@ -58,6 +58,8 @@ func (s *Server) checkParts(ctx context.Context, h *health) {
 			cause = " The error is: " + firstLine(state.Message)
 		}
 		h.problem("The store has not answered since %s, so no new floors are computed.%s", minuteOf(state.Since), cause)
+	} else if s.config.View.Lost(ctx) {
+		h.problem("The store no longer has the usage that these numbers are from. Check that its volume or bucket exists. If you have emptied or restored it, restart self-scaling.")
 	}
 	if since := s.catalog.since.Load(); since != nil {
 		h.problem("The workloads could not be read from the Kubernetes API since %s, so these numbers are from before that.", minuteOf(*since))
@@ -80,7 +82,7 @@ func (s *Server) checkData(ctx context.Context, r *roster, h *health) {
 			limit = max(limit, d.Expires.Sub(d.Made))
 		}
 	}
-	failure := s.failure(ctx)
+	failure := cmp.Or(s.failedReading(ctx), s.failedRun(ctx))
 	switch {
 	case state.Samples.IsZero():
 		h.problem("No usage has been measured yet. %s", cmp.Or(failure, "The first run collects it within 15 minutes. If none appears, selfscale doctor checks the metrics API and Prometheus."))
@@ -94,21 +96,37 @@ func (s *Server) checkData(ctx context.Context, r *roster, h *health) {
 		h.notes = append(h.notes, "No floors have been computed yet. The next run does that.")
 	}
 	if young := r.count(func(f *facts) bool { return f.decided != nil && f.decided.Reason == schemas.InsufficientData }); young > 0 {
-		h.notes = append(h.notes, fmt.Sprintf("A forecast needs a day of usage, which %d of %d workloads do not have yet.", young, len(r.facts)))
+		h.notes = append(h.notes, fmt.Sprintf("A forecast needs a day of usage, which is still missing for %d of %s.", young, workloads(len(r.facts))))
 	}
 }
 
-// failure says why the last finished run of a pipeline has failed. It is empty if none has, or if the caller may not read runs.
-func (s *Server) failure(ctx context.Context) string {
+// detail returns a sentence with the text of an error. That may name any namespace, so it is only for those who may read runs.
+func (s *Server) detail(ctx context.Context, text string) string {
 	if s.config.Access != nil {
 		allowed, err := s.config.Access.Allows(ctx, infoOf(ctx).user, access.Action{Verb: access.Get, Resource: "runs"})
 		if err != nil || !allowed {
-			return ""
+			return "Those who may read the runs of the installation see the error."
 		}
 	}
+	return "The error is: " + firstLine(text)
+}
+
+// failedReading says why the last reading of usage has failed. It is empty if it has not, or if another process reads.
+func (s *Server) failedReading(ctx context.Context) string {
+	if s.config.Measuring == nil {
+		return ""
+	}
+	if err := s.config.Measuring(); err != nil {
+		return "The usage of pods cannot be read: check that the cluster has the metrics API (metrics-server). " + s.detail(ctx, err.Error())
+	}
+	return ""
+}
+
+// failedRun says why the last finished run of a pipeline has failed. It is empty if none has.
+func (s *Server) failedRun(ctx context.Context) string {
 	runs, err := s.runs.list(ctx)
 	if err != nil {
-		return "The runs cannot be listed: " + firstLine(err.Error())
+		return "The runs cannot be listed. " + s.detail(ctx, err.Error())
 	}
 	collected := false // a later run has done the work of those that collect usage or compute floors
 	seen := map[string]bool{}
@@ -119,7 +137,7 @@ func (s *Server) failure(ctx context.Context) string {
 			continue
 		}
 		if run.Phase == workflows.Failed {
-			return fmt.Sprintf("The run %s has failed: %s", run.ID, firstLine(run.Message))
+			return fmt.Sprintf("The last run of the pipeline %s has failed. %s", run.Pipeline, s.detail(ctx, run.ID+": "+run.Message))
 		}
 		seen[run.Pipeline] = true
 		collected = collected || run.Pipeline == "cycle" || run.Pipeline == "full"

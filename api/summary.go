@@ -27,11 +27,12 @@ func (s *Server) getSummary(ctx context.Context, in *summaryInput) (*summaryOutp
 	r := s.roster(ctx)
 	chosen := r.choose(Choice{Namespace: in.Namespace, Sort: "name"})
 	found := s.health(ctx, r)
+	saved := s.savings(ctx, SavingsChoice{Days: summaryDays, Namespace: in.Namespace})
 	out := wire.Summary{
 		Now: s.config.Clock.Now().UTC(), Healthy: len(found.problems) == 0, Problems: found.problems, Notes: found.notes,
-		Freshness: s.freshness(), Attention: r.causes(chosen), Opportunities: r.opportunities(chosen),
+		Freshness: s.freshness(), Attention: r.causes(chosen), Opportunities: r.opportunities(chosen, saved.OffPeak),
 	}
-	sumUp(&out, r, chosen, s.savings(ctx, SavingsChoice{Days: summaryDays, Namespace: in.Namespace}))
+	sumUp(&out, r, chosen, saved)
 	return &summaryOutput{out}, nil
 }
 
@@ -97,8 +98,8 @@ func (r *roster) causes(chosen []int32) []wire.AttentionCause {
 	return all
 }
 
-// opportunities says what the chosen components could gain.
-func (r *roster) opportunities(chosen []int32) []wire.Opportunity {
+// opportunities says what the chosen components could gain. Of those that an off-peak minimum suits, only the best are known.
+func (r *roster) opportunities(chosen []int32, offPeak []wire.OffPeakSaving) []wire.Opportunity {
 	ready, advised := wire.Opportunity{Kind: "ReadyForAuto"}, wire.Opportunity{Kind: "Tuning"}
 	add := func(o *wire.Opportunity, id wire.ComponentID) {
 		o.Example = cmp.Or(o.Example, id)
@@ -116,8 +117,13 @@ func (r *roster) opportunities(chosen []int32) []wire.Opportunity {
 	ready.Message = fmt.Sprintf("Mode Auto would be worth its cost for %s in Shadow.", workloads(ready.Workloads))
 	ready.Command = "selfscale workloads --promotion"
 	advised.Message = fmt.Sprintf("Another target or scale-down window would do better for %s.", workloads(advised.Workloads))
-	advised.Command = "selfscale explain " + schemas.ComponentID(advised.Example).String()
-	return slices.DeleteFunc([]wire.Opportunity{advised, ready}, func(o wire.Opportunity) bool { return o.Workloads == 0 })
+	advised.Command = "selfscale explain " + schemas.ComponentID(advised.Example).String() + " -o wide"
+	lowered := wire.Opportunity{Kind: "OffPeak", Command: "selfscale savings"}
+	for i := range offPeak {
+		add(&lowered, offPeak[i].Component)
+	}
+	lowered.Message = fmt.Sprintf("A lower minReplicas in quiet hours would save pods for at least %s.", workloads(lowered.Workloads))
+	return slices.DeleteFunc([]wire.Opportunity{advised, ready, lowered}, func(o wire.Opportunity) bool { return o.Workloads == 0 })
 }
 
 func workloads(n int) string {

@@ -6,9 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/self-scaling/self-scaling/api"
+	"github.com/self-scaling/self-scaling/api/access"
 	"github.com/self-scaling/self-scaling/api/apitest"
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/store/artifact"
 	"github.com/self-scaling/self-scaling/workflows"
 	"github.com/self-scaling/self-scaling/workflows/local"
 )
@@ -56,5 +59,55 @@ func TestASummaryAndAListAgreeOnWhatNeedsAttention(t *testing.T) {
 	}
 	if other := read[wire.Summary](t, w, "/v1/summary?namespace=other"); other.Total.Workloads != 0 || len(other.Attention) != 0 {
 		t.Errorf("another namespace has the summary %+v", other)
+	}
+}
+
+func TestAStoreThatHasLostItsDataIsAProblem(t *testing.T) {
+	ids := []schemas.ComponentID{apitest.Shop("web")}
+	w := apitest.New(t, ids)
+	w.Fill(t, ids, 2, 1)
+	var keys []string
+	if err := w.Bucket.List(t.Context(), "", func(o artifact.ObjectInfo) bool { keys = append(keys, o.Key); return true }); err != nil {
+		t.Fatal(err)
+	}
+	for _, key := range keys {
+		if err := w.Bucket.Delete(t.Context(), key); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s := read[wire.Summary](t, w, "/v1/summary"); s.Healthy || !strings.Contains(strings.Join(s.Problems, " "), "The store no longer has") {
+		t.Errorf("it is healthy: %t, with the problems %q", s.Healthy, s.Problems)
+	}
+}
+
+// A failure counts for everybody, but its text may name other namespaces.
+func TestATeamLearnsOfAFailureWithoutItsText(t *testing.T) {
+	failure := schemas.Errorf(schemas.CodeInvalidConfig, "a-secret does not answer")
+	for name, fail := range map[string]func(*apitest.World, *error){
+		"a reading": func(_ *apitest.World, reading *error) { *reading = failure },
+		"a run": func(w *apitest.World, _ *error) {
+			w.Step(workflows.CollectorJob, func(context.Context, local.Args) error { return failure })
+			if _, err := w.Submitter.Submit(t.Context(), workflows.Request{Pipeline: "collect", RunID: "first", Parameters: map[string]string{"now": "2026-03-09T12:00:00Z"}}); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := w.Submitter.Wait(t.Context(), "first"); err != nil {
+				t.Fatal(err)
+			}
+		},
+	} {
+		var reading error
+		ids := []schemas.ComponentID{apitest.Shop("web")}
+		w := apitest.New(t, ids, func(c *api.Config) {
+			c.Access = access.NewCache(roleBindings{}, c.Clock)
+			c.Measuring = func() error { return reading }
+		})
+		w.Fill(t, ids, 2, 1)
+		fail(w, &reading)
+		for user, told := range map[string]bool{"admin": true, "team": false} {
+			got := do(t, w, call{method: "GET", path: "/v1/summary"}.with(user))
+			if !strings.Contains(got.body, `"healthy":false`) || strings.Contains(got.body, "a-secret") != told {
+				t.Errorf("after %s has failed, %s gets %s", name, user, got.body)
+			}
+		}
 	}
 }

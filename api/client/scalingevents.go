@@ -14,12 +14,19 @@ func (c *Client) ScalingEvents(ctx context.Context) (*wire.ScalingEventList, err
 	return get[wire.ScalingEventList](ctx, c, "v1/scalingevents", nil)
 }
 
-// eventsOf returns the path of the events in a namespace. The empty one is that of the installation.
 // ScalingEventsIn is [Client.ScalingEvents] as far as they concern a namespace. An empty one means all.
 func (c *Client) ScalingEventsIn(ctx context.Context, namespace string) (*wire.ScalingEventList, error) {
 	return get[wire.ScalingEventList](ctx, c, "v1/scalingevents", Query{Namespace: namespace}.values())
 }
 
+// ScalingEventsWithWorkloads is [Client.ScalingEventsIn] with the workloads in each status.
+func (c *Client) ScalingEventsWithWorkloads(ctx context.Context, namespace string) (*wire.ScalingEventList, error) {
+	query := Query{Namespace: namespace}.values()
+	query.Set("workloads", "true")
+	return get[wire.ScalingEventList](ctx, c, "v1/scalingevents", query)
+}
+
+// eventsOf returns the path of the events in a namespace. The empty one is that of the installation.
 func eventsOf(namespace string) string {
 	return "v1/scalingevents/" + segments(cmp.Or(namespace, wire.NoNamespace))
 }

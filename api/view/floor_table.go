@@ -36,8 +36,25 @@ func (v *View) Floors(ctx context.Context, c *wire.Component, n *Newest, d *wire
 	if why := t.withheld(); why != "" {
 		t.limit.Why = strings.TrimSpace(why + " " + t.cut())
 	}
+	if c.Target != nil && c.Autoscaler == "" {
+		t.withoutAutoscaler()
+	}
 	rows := []wire.FloorSource{t.own, t.offPeak, t.forecast, t.realTime, t.event, t.limit, t.other}
 	return slices.DeleteFunc(rows, func(row wire.FloorSource) bool { return row.Source == "" })
+}
+
+// withoutAutoscaler removes what the rows say about a minReplicas, because there is none to explain.
+func (t *floorTable) withoutAutoscaler() {
+	t.own.Replicas = nil
+	t.own.Why = "The workload has no autoscaler that could hold a floor."
+	if conflict := t.c.Target.Conflict; conflict != "" {
+		t.own.Why = "It is unknown, and the workload gets no floor: " + strings.TrimSuffix(conflict, ".") + "."
+	}
+	t.limit = wire.FloorSource{Source: t.limit.Source, Title: t.limit.Title, Why: strings.TrimSpace(t.withheld() + " " + t.cut())}
+	t.other = wire.FloorSource{}
+	for _, row := range []*wire.FloorSource{&t.own, &t.offPeak, &t.forecast, &t.realTime, &t.event} {
+		row.Wins = false
+	}
 }
 
 // fill computes the rows, and marks the one that explains a number.
@@ -66,7 +83,7 @@ func (t *floorTable) decide(floor int32) {
 	}
 	paced := floor < asked && t.c.Policy.ScaleUp != nil
 	if floor < asked {
-		t.limit.Why = fmt.Sprintf("self-scaling has computed a floor of %s, but the autoscaler has a minReplicas of %d.", replicas.Count(asked, "replica"), floor)
+		t.limit.Why = fmt.Sprintf("self-scaling has computed a floor of %s, but the autoscaler has a minReplicas of %d.", replicas.Count(asked, "replica"), floor) + t.refusal()
 	}
 	if paced {
 		t.limit.Replicas = &floor
@@ -82,6 +99,18 @@ func (t *floorTable) decide(floor int32) {
 		Source: wire.OtherWriter, Title: "The autoscaler", Replicas: &floor, Wins: true,
 		Why: "Nothing above asks for this number. Either a change is not written yet, or the controller cannot write it.",
 	}
+}
+
+// refusal gives the cause for which the newest run has not written its floor in a further sentence, or returns "".
+func (t *floorTable) refusal() string {
+	if !t.current() {
+		return ""
+	}
+	_, cause, refused := strings.Cut(t.d.Message, schemas.NotApplied)
+	if !refused {
+		return ""
+	}
+	return " The newest run did not write it: " + strings.TrimSuffix(cause, ".") + "."
 }
 
 // why explains the winner in a sentence.
@@ -104,6 +133,8 @@ func (t *floorTable) withheld() string {
 		return "The workload is paused, so it gets no floor until you run selfscale resume."
 	case t.c.Policy.Mode == schemas.Off:
 		return "The mode is Off, so the workload gets no floor."
+	case t.c.PolicyError != "":
+		return "The ScalingPolicy is not valid, so the workload is in mode Shadow until you correct it."
 	case t.c.Withheld != "":
 		return "The installation is read-only, so it writes no floor."
 	case t.c.Policy.Mode == schemas.Shadow:
@@ -163,6 +194,9 @@ func (t *floorTable) forecastRow() wire.FloorSource {
 
 // forecastReason says what a forecast-based floor follows from.
 func (t *floorTable) forecastReason(floor int32) string {
+	if from := t.c.Sources["minReplicas"]; floor == t.c.Policy.MinReplicas && (from == "" || from != t.c.Autoscaler) {
+		return fmt.Sprintf("The policy has a minReplicas of %d, which is the lower bound of this floor.", floor)
+	}
 	if floor != t.d.MinReplicas {
 		until := t.n.Expires
 		if i := slices.IndexFunc(t.n.Moves, func(m schemas.Move) bool { return m.From.After(t.now) }); i >= 0 {

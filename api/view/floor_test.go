@@ -76,3 +76,42 @@ func TestTheFloorOfAnEventSaysSo(t *testing.T) {
 		t.Errorf("the floor is %d: %s", floor, why)
 	}
 }
+
+func TestTheTableOfFloorsNamesTheRealCause(t *testing.T) {
+	now, two, eight := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC), int32(2), int32(8)
+	n := &view.Newest{Floor: 8, Own: 2, Reason: schemas.FloorRaised, Expires: now.Add(time.Hour)}
+	demands := []wire.Demand{{Resource: schemas.CPU, Statistic: schemas.Peak, Usage: 2, Bucket: now, Replicas: 8}}
+	for _, tt := range []struct {
+		c            wire.Component
+		d            wire.Decision
+		winner, want string
+	}{
+		{
+			wire.Component{Policy: wire.Policy{Mode: schemas.Auto, MinReplicas: 8}, AutoscalerMin: &eight},
+			wire.Decision{MinReplicas: 8, Message: "the autoscaler alone did as well"}, wire.ForecastFloor, "The policy has a minReplicas of 8",
+		}, {
+			wire.Component{Policy: wire.Policy{Mode: schemas.Auto, MinReplicas: 2}, AutoscalerMin: &two},
+			wire.Decision{MinReplicas: 8, Demands: demands, Message: "it rises" + schemas.NotApplied + "a rule forbids it"}, wire.OwnMinimum, "The newest run did not write it: a rule forbids it.",
+		}, {
+			wire.Component{Policy: wire.Policy{Mode: schemas.Shadow, MinReplicas: 2}, AutoscalerMin: &two, PolicyError: "minReplicas exceeds maxReplicas"},
+			wire.Decision{MinReplicas: 8}, wire.OwnMinimum, "The ScalingPolicy is not valid",
+		}, { // The minReplicas of the policy is a default, which no autoscaler has.
+			wire.Component{Policy: wire.Policy{Mode: schemas.Auto, MinReplicas: 1}, Target: &wire.Target{Scalable: true, Conflict: "Deployment/web is scaled by two HPAs"}},
+			wire.Decision{MinReplicas: 8}, "", "Deployment/web is scaled by two HPAs",
+		}, {
+			wire.Component{Policy: wire.Policy{Mode: schemas.Auto, MinReplicas: 1}, Target: &wire.Target{Scalable: true}},
+			wire.Decision{MinReplicas: 8}, "", "The workload has no autoscaler",
+		},
+	} {
+		winner, text := "", ""
+		for _, row := range new(view.View).Floors(t.Context(), &tt.c, n, &tt.d, now) {
+			text += row.Why + "\n"
+			if row.Wins {
+				winner = row.Source
+			}
+		}
+		if winner != tt.winner || !strings.Contains(text, tt.want) || winner == "" && strings.Contains(text, "has a minReplicas of") {
+			t.Errorf("%q wins, want %q and %q in\n%s", winner, tt.winner, tt.want, text)
+		}
+	}
+}

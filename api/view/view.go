@@ -265,6 +265,22 @@ func headNumber(h *artifact.Head) uint64 {
 	return h.Number
 }
 
+// Lost reports whether the store answers, but no longer has the samples that the view shows. A refresh does not
+// notice that, because it only asks for newer heads.
+func (v *View) Lost(ctx context.Context) bool {
+	shown := headNumber(v.current.Load().samples)
+	if shown == 0 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if _, err := v.store.ReadHead(ctx, schemas.SamplesHead, shown); !errors.Is(err, artifact.ErrNotFound) {
+		return false
+	}
+	newest, err := v.store.Latest(ctx, schemas.SamplesHead) // the retention may have deleted an old head
+	return errors.Is(err, artifact.ErrNotFound) || err == nil && newest.Number < shown
+}
+
 // State returns the age of the data and the state of the store.
 func (v *View) State() State {
 	c := v.current.Load()

@@ -22,7 +22,7 @@ type FloorSource struct {
 	Source   string `json:"source" enum:"OwnMinimum,OffPeakMinimum,Forecast,RealTime,Event,Limit,Other" doc:"What asks for the number. Other means that none of the rest explains the minReplicas of the autoscaler"`
 	Title    string `json:"title" doc:"The source, in words" example:"Forecast-based floor"`
 	Replicas *int32 `json:"replicas,omitempty" doc:"The number of replicas; absent if the source asks for none"`
-	Wins     bool   `json:"wins,omitempty" doc:"Whether this is the minReplicas that the autoscaler has. One source wins"`
+	Wins     bool   `json:"wins,omitempty" doc:"Whether this is the minReplicas that the autoscaler has. One source wins, unless the workload has no autoscaler"`
 	Why      string `json:"why,omitempty" doc:"The reason for the number, or for its absence"`
 }
 

@@ -59,6 +59,7 @@ type Sampler struct {
 	buckets  map[time.Time]*bucket
 	recent   recent
 	trackers map[schemas.ComponentID]*tracker
+	failure  error // of the last reading
 }
 
 var _ schemas.UsageSource = (*Sampler)(nil)
@@ -120,6 +121,7 @@ func (s *Sampler) Read(ctx context.Context) (missing []schemas.ComponentID, err 
 	found, missing, err := s.read(ctx, now)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.failure = err
 	if err == nil {
 		s.trackers = trackDemand(s.trackers, found, now)
 	}
@@ -151,6 +153,16 @@ func (s *Sampler) Read(ctx context.Context) (missing []schemas.ComponentID, err 
 		b.components[id].add(int(now.Sub(start)/interval), r, earlier.components[id])
 	}
 	return missing, nil
+}
+
+// Failure returns the error of the last reading. It is nil if the samples come from another source.
+func (s *Sampler) Failure() error {
+	if s.opts.RecentOnly {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.failure
 }
 
 // reading is the reading of one component.

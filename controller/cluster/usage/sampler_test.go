@@ -520,3 +520,15 @@ func TestRecentReadingsAreThoseOfReadyPods(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailureIsKnownUntilAReadingSucceeds(t *testing.T) {
+	f := start(t)
+	f.server.Fail = func(string, string) *apierrors.StatusError { return apierrors.NewBadRequest("there is no such API") }
+	if _, err := f.Read(t.Context()); err == nil || f.Failure() == nil {
+		t.Errorf("after a reading with the error %v, the failure is %v", err, f.Failure())
+	}
+	f.server.Fail = nil
+	if _, err := f.Read(t.Context()); err != nil || f.Failure() != nil {
+		t.Errorf("after a reading with the error %v, the failure is %v", err, f.Failure())
+	}
+}

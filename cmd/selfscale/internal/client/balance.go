@@ -155,7 +155,7 @@ func headline(day *wire.BalanceDay) string {
 	if minutes < 0 {
 		verb, minutes = strings.Replace(verb, "avoided", "added", 1), -minutes
 	}
-	return fmt.Sprintf("%s, self-scaling %s %d bad minutes. "+cost, when, verb, minutes, replicas.Count(int32(math.RoundToEven(sum.SpentHours)), "replica-hour"), hours(sum.SavedHours))
+	return fmt.Sprintf("%s, self-scaling %s %s. "+cost, when, verb, replicas.Count(int32(minutes), "bad minute"), replicas.Count(int32(math.RoundToEven(sum.SpentHours)), "replica-hour"), hours(sum.SavedHours))
 }
 
 func hours(h float64) string { return strconv.FormatFloat(h, 'f', 0, 64) }

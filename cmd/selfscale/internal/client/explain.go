@@ -31,10 +31,39 @@ func Explain(ctx context.Context, o cli.ExplainOptions, c cli.Console) error {
 	if done, err := cli.WriteAnswer(c.Out, o.Output, x); done {
 		return err
 	}
-	if err := tell(c, x, o.Output); err != nil || brief(x, o.Output) {
+	if err := tell(c, x, o.Output, api.blockedEvents(ctx, x.ID)...); err != nil || brief(x, o.Output) {
 		return err
 	}
 	return tellSettings(c, x, o.Output)
+}
+
+// blockedEvents says what keeps running events from giving a workload its pods. Its autoscaler has no trace of that.
+func (c *Connection) blockedEvents(ctx context.Context, id wire.ComponentID) (warnings []string) {
+	ctx, cancel := context.WithTimeout(ctx, optionalTime)
+	defer cancel()
+	list, err := c.ScalingEventsWithWorkloads(ctx, id.Namespace)
+	switch {
+	case schemas.CodeOf(err) == schemas.CodeNotFound: // the installation has no events
+		return nil
+	case err != nil:
+		return []string{"whether an event is blocked is unknown: " + err.Error()}
+	}
+	for _, e := range list.Items {
+		if e.Status.Phase != schemas.EventRampingUp && e.Status.Phase != schemas.EventActive {
+			continue
+		}
+		for _, w := range e.Status.Workloads {
+			if w.ID() != schemas.ComponentID(id) || len(w.Obstacles) == 0 {
+				continue
+			}
+			text := fmt.Sprintf("the event %s/%s asks for %s, but is blocked.", e.Namespace, e.Name, replicaCount(w.Asked))
+			for _, o := range w.Obstacles {
+				text += " " + o.Message
+			}
+			warnings = append(warnings, text)
+		}
+	}
+	return warnings
 }
 
 // explanation is the text of selfscale explain while it is written.
@@ -59,12 +88,15 @@ func (e *explanation) paragraph() {
 func brief(x *wire.Component, form string) bool { return len(x.Floors) > 0 && form != cli.WideOutput }
 
 // tell explains a workload's floor and, unless that is brief, its newest decision step by step.
-func tell(c cli.Console, x *wire.Component, form string) error {
+func tell(c cli.Console, x *wire.Component, form string, warnings ...string) error {
 	warnWithheld(c.Log, *x)
 	e := &explanation{console: c}
 	e.say("", "%s.", title(x))
 	if err := e.presentFloor(x); err != nil {
 		return err
+	}
+	for _, text := range warnings {
+		e.say("", "Warning: %s", text)
 	}
 	e.warnings(x)
 	if brief(x, form) {

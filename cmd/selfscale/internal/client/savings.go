@@ -57,7 +57,7 @@ func Savings(ctx context.Context, o cli.SavingsOptions, c cli.Console) error {
 		return err
 	}
 	if len(out.Items) == 0 {
-		_, err := io.WriteString(c.Out, wrap(none, "", c.LineWidth()))
+		_, err := io.WriteString(c.Out, wrap(cmp.Or(api.hidden(ctx, o.Namespace), none), "", c.LineWidth()))
 		return err
 	}
 	if err := out.tell(c, o.Output); err != nil {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -21,6 +22,8 @@ type status struct {
 	// Events are those that are not over, the earliest first. EventsError says why they are unknown.
 	Events      []schemas.ScalingEvent `json:"events"`
 	EventsError string                 `json:"eventsError,omitempty"`
+
+	hidden string // why the caller cannot see the namespace that was asked for
 }
 
 // Status is selfscale status.
@@ -37,7 +40,7 @@ func Status(ctx context.Context, o cli.StatusOptions, c cli.Console) error {
 	if err != nil {
 		return err
 	}
-	s := status{Summary: summary}
+	s := status{Summary: summary, hidden: api.hidden(ctx, o.Namespace)}
 	s.readEvents(ctx, api, o.Namespace)
 	done, err := cli.WriteAnswer(c.Out, o.Output, s)
 	if !done {
@@ -83,7 +86,7 @@ func (s *status) tell(c cli.Console, o cli.StatusOptions) error {
 	t := &statusText{explanation: explanation{console: c}, status: s, StatusOptions: o}
 	t.health()
 	if s.Total.Workloads == 0 && o.Namespace != "" {
-		t.say("", "No workload was found in the namespace %s.", o.Namespace)
+		t.say("", "%s", cmp.Or(s.hidden, "No workload was found in the namespace "+o.Namespace+"."))
 	}
 	if s.Total.Workloads > 0 {
 		t.attention()
@@ -186,7 +189,7 @@ func (t *statusText) events() {
 	switch {
 	case t.EventsError != "":
 		t.say("", "The events are unknown: %s", t.EventsError)
-	case len(t.Events) == 0:
+	case len(t.Events) == 0 && t.hidden == "":
 		t.say("", "No event is running or scheduled.")
 	}
 	shown, others := t.shown(len(t.Events), screenEvents)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -32,6 +34,7 @@ func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
 			return table(all.Items), err
 		})
 	}
+	api.lookAgain(ctx, o.Namespace)
 	all, err := api.filtered(ctx, o.Filter, o.Mode)
 	if err != nil {
 		return err
@@ -44,10 +47,35 @@ func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
 		return err
 	}
 	if len(all.Items) == 0 {
-		_, err := fmt.Fprintln(c.Out, noWorkload(o.Filter, o.Mode))
+		_, err := fmt.Fprintln(c.Out, cmp.Or(api.hidden(ctx, o.Namespace), noWorkload(o.Filter, o.Mode)))
 		return err
 	}
 	return show(c, o.Output, table(all.Items))
+}
+
+// optionalTime limits a request without which a command still has an answer.
+const optionalTime = 5 * time.Second
+
+// lookAgain has the server read the autoscalers, of which it otherwise shows what they had up to a minute ago.
+// That is better than nothing, so a failure is no error.
+func (c *Connection) lookAgain(ctx context.Context, namespace string) {
+	ctx, cancel := context.WithTimeout(ctx, optionalTime)
+	defer cancel()
+	for range c.Components(ctx, client.Query{Namespace: namespace, Page: 1, Fresh: true}) {
+		break
+	}
+}
+
+// hidden says that the caller sees only other namespaces than one, or returns "".
+func (c *Connection) hidden(ctx context.Context, namespace string) string {
+	if namespace == "" {
+		return ""
+	}
+	status, err := c.Status(ctx)
+	if err != nil || len(status.Namespaces) == 0 || slices.Contains(status.Namespaces, namespace) {
+		return ""
+	}
+	return fmt.Sprintf("You may see only the workloads in %s, so nothing is known about the namespace %s.", strings.Join(status.Namespaces, ", "), namespace)
 }
 
 // noWorkload says why a list of workloads is empty.
@@ -102,7 +130,7 @@ func tableOfComponents(all []wire.Component) *cli.Table {
 		if x.CurrentReplicas != nil {
 			replicas = strconv.Itoa(int(*x.CurrentReplicas))
 		}
-		if x.Decision != nil || x.ScalingEvent != "" {
+		if x.Decision != nil || x.ScalingEvent != "" || x.AutoscalerMin != nil && x.Policy.Mode != schemas.Shadow {
 			floor = strconv.Itoa(int(floorOf(x)))
 		}
 		if x.Decision != nil {
@@ -135,7 +163,7 @@ func reasonOf(x *wire.Component) string {
 	return cmp.Or(x.Attention, reason)
 }
 
-// floorOf returns the present floor of a component with a decision or an event. Older servers do not tell it.
+// floorOf returns the present floor of a component with a decision, an event or a known minReplicas. Older servers do not tell it.
 func floorOf(x *wire.Component) int32 {
 	switch {
 	case x.AutoscalerMin != nil && (x.Policy.Mode != schemas.Shadow || x.ScalingEvent != ""):

@@ -75,6 +75,7 @@ func clusterWorld(o cli.ServeOptions, client *cluster.Client, namespace string, 
 		},
 		connect: func(c *api.Config, store *artifact.Store) {
 			operator.ConfigureAPI(c, options, store, control.CheckEvent)
+			c.Measuring = control.Sampler.Failure
 		},
 	}
 	if o.Auth == cli.AuthKubernetes {

@@ -215,7 +215,7 @@ func newServer(o cli.ServeOptions, w *world, store *artifact.Store, runs *tracin
 	s.api, err = api.New(api.Config{
 		View: s.view, Services: served.Services, TrainValues: served.TrainValues, Submitter: runs.Submitter(s.pipelines.Submitter()), Pipelines: workflows.All(),
 		Records: records{record.NewReader(store)}, Sweep: s.sweep, Rollback: s.rollBack, Access: w.access, Page: web.Handler(""), Hosts: s.hosts(),
-		Login: w.login, ScalingEvents: served.ScalingEvents, Live: s.controller.Live, Prices: o.Page.Prices, Version: version, Refresh: refresh, Simulation: w.simulation, Clock: w.clock, Metrics: s.metrics, Log: log,
+		Login: w.login, ScalingEvents: served.ScalingEvents, Live: s.controller.Live, Measuring: served.Measuring, Prices: o.Page.Prices, Version: version, Refresh: refresh, Simulation: w.simulation, Clock: w.clock, Metrics: s.metrics, Log: log,
 	})
 	if err != nil {
 		return s, err
