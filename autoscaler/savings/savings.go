@@ -104,12 +104,8 @@ func Of(w *Workload, from, to time.Time, price tuning.Price) (*Saving, error) {
 		return nil, err
 	}
 	past := pastOf(w, to)
-	switch { // where floors hardly matter, less work is enough
-	case shortFor(own) <= calm*len(own):
-		past.ForecastEvery = 0
-		past.Pretrained = true
-	case shortFor(own[:tuning.Days]) <= calm*tuning.Days:
-		past.ForecastEvery = time.Hour
+	if shortFor(own[:tuning.Days]) <= calm*tuning.Days {
+		past.ForecastEvery = time.Hour // floors hardly matter, so that fewer forecasts are enough
 	}
 	review := past.Review(from)
 	days, err := review.Walk(price)

@@ -153,7 +153,7 @@ func (r *Review) look() ([]sight, error) {
 	renew := min(p.each(), minute.Renewal)
 	for m := range out {
 		seen := r.seen(m)
-		if !p.Pretrained && seen.Sub(r.start)%day == 0 {
+		if seen.Sub(r.start)%day == 0 {
 			var err error
 			if model, err = learner.Night(model, seen); err != nil {
 				return nil, err

@@ -116,8 +116,6 @@ type Past struct {
 	Trial float64
 	// Live means that the controller may compute live floors for the component, see package live.
 	Live bool
-	// Pretrained means that live floors keep the weights that ship, and learn nothing at night.
-	Pretrained bool
 	// LeadTime is the time by which floors are early. 0 means the time that pods need to start.
 	LeadTime time.Duration
 	// MaxStep and Hold are those of the policy. With either, floors change only with a decision.
