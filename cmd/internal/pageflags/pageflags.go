@@ -4,6 +4,8 @@ package pageflags
 import (
 	"flag"
 	"math"
+	"strings"
+	"unicode"
 
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -44,6 +46,9 @@ func (o *Flags) Validate(guarded bool) error {
 		if math.IsNaN(price) || price < 0 || price > 1e9 {
 			return schemas.Errorf(schemas.CodeInvalidConfig, "--price-%s-hour must be from 0 to 1000000000, but is %g", name, price)
 		}
+	}
+	if strings.ContainsFunc(o.Prices.Currency, unicode.IsControl) {
+		return schemas.Errorf(schemas.CodeInvalidConfig, "--price-currency must be a name without control characters, such as EUR, but is %q", o.Prices.Currency)
 	}
 	switch l := o.Login; {
 	case l.Issuer+l.ClientID+l.URL+l.Secrets == "":
