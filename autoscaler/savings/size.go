@@ -143,10 +143,9 @@ func (p *Pod) smaller(w *Workload, before time.Time) (out []*Workload) {
 		return nil
 	}
 	idle := quietest(w, before)
-	for _, share := range []float64{.75, .5} {
-		request := math.Ceil(200*own*share) / 200 // in steps of 5m
+	for _, request := range slices.Compact([]float64{p.cpuRequest(.75), p.cpuRequest(.5)}) {
 		x, pod := *w, whole-own+request
-		if request >= own || request < max(p.StartCPU, p.Least[schemas.CPU]) {
+		if request >= own || request < p.StartCPU {
 			continue
 		}
 		x.Requests = maps.Clone(w.Requests)
@@ -172,6 +171,12 @@ func (p *Pod) smaller(w *Workload, before time.Time) (out []*Workload) {
 		}
 	}
 	return out
+}
+
+// cpuRequest returns a share of the CPU request, or the least one that is allowed, in steps of 5m.
+func (p *Pod) cpuRequest(share float64) float64 {
+	const rounding = 1e-9
+	return math.Ceil(max(200*p.Requests[schemas.CPU]*share, 200*p.Least[schemas.CPU]-rounding)) / 200
 }
 
 // quietest returns the cores of one pod in the quietest minutes of the week before an instant, or NaN.
@@ -203,7 +208,7 @@ func (p *Pod) memory(w *Workload) float64 {
 	} else if limit > 0 {
 		wanted = min(wanted, limit-2*mib) // at the limit, the QoS class might change
 	}
-	wanted = mib * math.Ceil(max(wanted, own/2, p.Least[schemas.Memory])/mib)
+	wanted = mib * math.Ceil(max(wanted, own/2, min(own, p.Least[schemas.Memory]))/mib) // a bound is no reason to rise
 	if most, limited := p.Most[schemas.Memory]; limited {
 		wanted = min(wanted, mib*math.Floor(most/mib))
 	}

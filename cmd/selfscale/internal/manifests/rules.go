@@ -69,24 +69,24 @@ type Bound struct {
 	Why   string
 }
 
-// Bounds returns the lowest and the highest request of a resource that a container of a workload may be given. Limit
+// Bounds returns all lower limits for the request of a resource by a container of a workload, and the highest request. Limit
 // is its limit, or 0 if it has none or that changes with the request.
-func (r *Rules) Bounds(o *Object, container int, of schemas.Resource, limit float64) (least, most Bound) {
+func (r *Rules) Bounds(o *Object, container int, of schemas.Resource, limit float64) (least []Bound, most Bound) {
 	requests, _ := o.Resources(container)
 	most.Value = math.Inf(1)
 	raise := func(value float64, why string) {
-		if value > least.Value {
-			least = Bound{value, why}
+		if value > 0 {
+			least = append(least, Bound{value, why})
 		}
 	}
-	raise(o.keptByInit(container, of), "an init container requests so much that the scheduler would reserve more than that. Lower its request first")
+	raise(o.KeptByInit(container, of), "an init container requests so much that the scheduler would reserve more than that. Lower the request of the init container first")
 	if flag := heapFlag(&o.Template.Spec.Containers[container]); flag != "" && of == schemas.Memory {
-		raise(requests[of], "the container sizes its heap with "+flag+", and may fill that later. Change both by hand")
+		raise(requests[of], "the container sizes its heap with "+flag+", and may fill that later. Change the request and the heap by hand")
 	}
 	others := cluster.Reserved(&o.Template.Spec)[of] - requests[of]
 	for i := range r.limitRanges {
 		x := &r.limitRanges[i]
-		why := "the LimitRange " + cluster.Printable(x.Name) + " would forbid such pods. Change it, or the limits of the container, first"
+		why := "the LimitRange " + cluster.Printable(x.Name) + " would forbid such pods. Change the LimitRange, or the limits of the container, first"
 		for _, item := range x.Spec.Limits {
 			if !inNamespace(&x.ObjectMeta, o.GetNamespace()) || item.Type != corev1.LimitTypeContainer && item.Type != corev1.LimitTypePod {
 				continue
@@ -125,9 +125,9 @@ func rangeOf(item *corev1.LimitRangeItem, of schemas.Resource, limit float64) (l
 	return least, most
 }
 
-// keptByInit returns the request of a container below which the scheduler reserves no less for the pod, because of
+// KeptByInit returns the request of a container below which the scheduler reserves no less for the pod, because of
 // its init containers.
-func (o *Object) keptByInit(container int, of schemas.Resource) float64 {
+func (o *Object) KeptByInit(container int, of schemas.Resource) float64 {
 	reserved := func(request int64) float64 {
 		spec := o.Template.Spec.DeepCopy()
 		spec.Containers[container].Resources = corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceName(of): *resource.NewQuantity(request, resource.DecimalSI)}}

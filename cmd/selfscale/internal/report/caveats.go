@@ -90,6 +90,20 @@ func (r *Report) instead() (notes []string) {
 	return notes
 }
 
+// notLowered returns a note on the workloads for which the off-peak minimum of the user is too high to lower anything.
+func (r *Report) notLowered(offPeakMin int32) []string {
+	var names []string
+	for i := range r.Workloads {
+		if w := &r.Workloads[i]; !w.Advice.Skipped && offPeakMin > 0 && offPeakMin >= w.MinReplicas {
+			names = append(names, w.of.label())
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("--off-peak-min %d is not below the minReplicas of %s, so no lower minimum was tried there. Without the flag, the report looks for one.", offPeakMin, someOf(names))}
+}
+
 // unpatched returns the notes on the recommendations that can have no patch.
 func (r *Report) unpatched() (notes []string) {
 	var names, old []string

@@ -9,6 +9,7 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -28,8 +29,10 @@ type footprint struct {
 	sharesGPU bool
 	// doubt says why no request may change, and settling why none may fall yet. Both say what would help.
 	doubt, settling string
-	// bounded says for each resource why its request may not fall below the least one of the pod.
-	bounded map[schemas.Resource]string
+	// bounded has for each resource all that limits how far its request may fall.
+	bounded map[schemas.Resource][]manifests.Bound
+	// kept is the request of the container up to which init containers decide what a pod reserves.
+	kept schemas.Requests
 	// beside is what the scheduler reserves for a pod beyond the requests of the workload, as for an init container.
 	beside schemas.Requests
 }
@@ -128,26 +131,49 @@ const growth = 1.1
 // bound sets the requests that the manifests allow, and what a pod reserves besides them.
 func (w *workload) bound(growing bool) {
 	p := &w.pod
-	p.Least, p.Most, w.bounded = schemas.Requests{}, schemas.Requests{}, map[schemas.Resource]string{}
+	p.Least, p.Most = schemas.Requests{}, schemas.Requests{}
+	w.bounded = map[schemas.Resource][]manifests.Bound{}
+	w.kept = schemas.Requests{}
 	if w.object != nil && w.object.Container(w.main) >= 0 {
 		w.beside = cluster.Reserved(&w.object.Template.Spec)
 		for _, r := range schemas.PodResources() {
 			w.beside[r] = max(0, w.beside[r]-w.Requests[r])
+			w.kept[r] = w.object.KeptByInit(w.object.Container(w.main), r)
 			limit := p.Limits[r]
 			if p.Guaranteed() {
 				limit = math.SmallestNonzeroFloat64 // it has one, which follows the request
 			}
 			least, most := cmp.Or(w.rules, &manifests.Rules{}).Bounds(w.object, w.object.Container(w.main), r, limit)
-			p.Least[r], p.Most[r], w.bounded[r] = least.Value, most.Value, least.Why
+			w.bounded[r] = least
+			p.Most[r] = most.Value
 		}
 	}
-	switch own := p.Requests[schemas.Memory]; {
-	case growing:
-		p.Least[schemas.Memory] = max(own, p.Least[schemas.Memory])
-		w.bounded[schemas.Memory] = "its memory peak has grown by over a tenth in the last three days. Run the report again when it has settled"
-	case p.Guaranteed():
-		w.bounded[schemas.Memory] = "its pods are Guaranteed, and a lower memory limit could kill them. Change request and limit by hand"
+	if growing {
+		w.keepMemory("its memory peak has grown by over a tenth in the last three days. Run the report again when the peak has settled")
 	}
+	if p.Guaranteed() {
+		w.keepMemory("its pods are Guaranteed, and a lower memory limit could kill them. Change request and limit by hand")
+	}
+	for r, bounds := range w.bounded {
+		for _, b := range bounds {
+			p.Least[r] = max(p.Least[r], b.Value)
+		}
+	}
+}
+
+// keepMemory adds a reason why the memory request may not fall.
+func (f *footprint) keepMemory(why string) {
+	f.bounded[schemas.Memory] = append(f.bounded[schemas.Memory], manifests.Bound{Value: f.pod.Requests[schemas.Memory], Why: why})
+}
+
+// added returns how much more a pod reserves with another request of its container. A request falls below
+// that of an init container only in a withheld saving, which assumes that the latter falls too.
+func (f *footprint) added(r schemas.Resource, request float64) float64 {
+	own := f.pod.Requests[r]
+	if request < own {
+		return request - own
+	}
+	return max(0, request-max(own, f.kept[r]))
 }
 
 // reserves returns what the scheduler reserves of a resource for a pod.
@@ -194,21 +220,46 @@ func (f *footprint) proven() savings.Pod {
 	return p
 }
 
-// rule returns the one that keeps a request from falling, and what would lift it, or "".
-func (w *workload) rule(r schemas.Resource) string {
-	switch p := &w.pod; {
-	case w.doubt+w.settling != "":
-		return cmp.Or(w.doubt, w.settling)
-	case r == schemas.CPU && p.Guaranteed() && p.StartCPU == 0:
-		return "the lower CPU limit of these Guaranteed pods might slow their start. Report from Prometheus on days on which a pod has started"
-	case r == schemas.CPU:
-		return w.bounded[r]
-	case w.wantsMemory():
-		return "another request would move the memory target of its autoscaler. Change both by hand"
-	case p.Killed:
-		return "a container was OOM-killed. Run the report again when its days have no kill"
-	case !p.NeverKilled:
-		return "OOM kills cannot be ruled out up to now. That needs the restarts of containers with their reasons in Prometheus, or the column oom_kills in a file"
+// obstacles returns all rules that keep a request from falling to a value. Each is a clause, and a sentence that
+// says what would lift it.
+func (w *workload) obstacles(r schemas.Resource, request float64) []string {
+	p := &w.pod
+	all := []string{w.doubt, w.settling}
+	if r == schemas.CPU && p.Guaranteed() && p.StartCPU == 0 {
+		all = append(all, "the lower CPU limit of these Guaranteed pods might slow their start. Report from Prometheus on days on which a pod has started")
 	}
-	return w.bounded[r]
+	if r == schemas.Memory {
+		all = append(all, w.memoryObstacles()...)
+	}
+	for _, b := range w.bounded[r] {
+		if b.Value > request {
+			all = append(all, b.Why)
+		}
+	}
+	return slices.Compact(slices.DeleteFunc(all, func(text string) bool { return text == "" }))
+}
+
+// memoryObstacles returns those of [workload.obstacles] that hold for any lower memory request.
+func (w *workload) memoryObstacles() (all []string) {
+	if w.wantsMemory() {
+		all = append(all, "another request would move the memory target of its autoscaler. Change the request and that target by hand")
+	}
+	switch {
+	case w.pod.Killed:
+		all = append(all, "a container was OOM-killed. Run the report again when its days have no kill")
+	case !w.pod.NeverKilled:
+		all = append(all, "OOM kills cannot be ruled out up to now. Provide the restarts of containers with their reasons in Prometheus, or the column oom_kills in a file")
+	}
+	return all
+}
+
+// together joins obstacles: one sentence with all of their clauses, and then their remedies.
+func together(obstacles []string) string {
+	var clauses, remedies []string
+	for _, text := range obstacles {
+		clause, remedy, _ := strings.Cut(text, ". ")
+		clauses = append(clauses, clause)
+		remedies = append(remedies, remedy)
+	}
+	return strings.Join(clauses, ", and ") + ". " + strings.Join(remedies, ". ")
 }

@@ -271,7 +271,7 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 			cmp.Compare(b.Today.ReplicaHours, a.Today.ReplicaHours), cmp.Compare(a.of.label(), b.of.label()),
 		)
 	})
-	r.Notes = slices.Concat(r.sizes(), r.withheld(), r.instead(), r.Notes, r.sloNotes(), r.caveats())
+	r.Notes = slices.Concat(r.sizes(), r.withheld(), r.instead(), r.notLowered(o.OffPeakMin), r.Notes, r.sloNotes(), r.caveats())
 	return r, nil
 }
 
@@ -357,7 +357,7 @@ func (w *workload) resized(t *replay.Totals, size *savings.Size, prices cli.Pric
 	pod := &workload{Requests: schemas.Requests{schemas.CPU: w.Requests[schemas.CPU], schemas.Memory: w.Requests[schemas.Memory]}, footprint: w.footprint}
 	for r, v := range cmp.Or(size, &savings.Size{}).Requests {
 		if pod.Requests[r] > 0 {
-			pod.Requests[r] += v - w.pod.Requests[r]
+			pod.Requests[r] += w.added(r, v)
 		}
 	}
 	out := outcome(t, podPrice(pod, prices))

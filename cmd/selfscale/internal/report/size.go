@@ -58,14 +58,17 @@ func (x *Workload) size(d *savings.Workload, advised *savings.Saving, from, to t
 		x.Size = w.describeSize(s, to.Sub(from), prices)
 	}
 	for _, r := range schemas.PodResources() {
-		if err != nil || w.rule(r) == "" {
+		if err != nil || len(w.obstacles(r, 0)) == 0 {
 			continue
 		}
 		var held *savings.Size
 		held, err = savings.Unproven(d, w.pod, r, from, to)
-		if held != nil && !advised.Beats(held) && held.Requests[r] < cmp.Or(cmp.Or(s, &savings.Size{}).Requests[r], w.pod.Requests[r]) {
+		if held == nil || advised.Beats(held) || held.Requests[r] >= cmp.Or(cmp.Or(s, &savings.Size{}).Requests[r], w.pod.Requests[r]) {
+			continue
+		}
+		if obstacles := w.obstacles(r, held.Requests[r]); len(obstacles) > 0 {
 			size := w.describeSize(held, to.Sub(from), prices)
-			x.Withheld = append(x.Withheld, fmt.Sprintf("a change to %s would %s, but %s", size.Text, size.Saved.spell(nil), w.rule(r)))
+			x.Withheld = append(x.Withheld, fmt.Sprintf("a change to %s would %s, but %s", size.Text, size.Saved.spell(nil), together(obstacles)))
 		}
 	}
 	return s, err
@@ -77,7 +80,7 @@ func (w *workload) describeSize(s *savings.Size, period time.Duration, prices cl
 	out, hours := &Size{Container: w.main, Requests: s.Requests, BadMinutes: s.Resized.UnderProvisionedMinutes}, period.Hours()
 	fewer := s.Today.ReplicaHours() - s.Resized.ReplicaHours()
 	saved := func(r schemas.Resource) float64 {
-		return w.reserves(r)*fewer + (p.Requests[r]-cmp.Or(s.Requests[r], p.Requests[r]))*s.Resized.ReplicaHours()
+		return w.reserves(r)*fewer - w.added(r, cmp.Or(s.Requests[r], p.Requests[r]))*s.Resized.ReplicaHours()
 	}
 	cores, memory := saved(schemas.CPU), saved(schemas.Memory)/gib
 	money := cores*prices.CoreHour + memory*prices.GiBHour + w.gpus*fewer*prices.GPUHour
@@ -141,5 +144,5 @@ func (s *Saved) spell(r *Report) string {
 	if r != nil && r.Priced {
 		add(s.MoneyPerMonth, r.money())
 	}
-	return strings.Join(parts, ", and ")
+	return cmp.Or(strings.Join(parts, ", and "), "reserve as much as today")
 }

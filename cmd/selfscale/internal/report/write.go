@@ -24,6 +24,9 @@ import (
 // the work of minutes.
 func writable(o *cli.ReportOptions) error {
 	if o.Out != "" {
+		if info, err := os.Stat(o.Out); err == nil && info.IsDir() {
+			return schemas.Errorf(schemas.CodeInvalidConfig, "--out must be a file, such as report.html, but %s is a folder", o.Out)
+		}
 		if _, err := os.ReadDir(filepath.Dir(o.Out)); err != nil {
 			return schemas.Errorf(schemas.CodeInvalidConfig, "report %s cannot be written: %w", o.Out, err)
 		}
@@ -100,7 +103,7 @@ func (w *Workload) policy() (id schemas.ComponentID, settings schemas.Settings, 
 	of := w.of
 	id, known := of.component()
 	if !known {
-		missing = append(missing, "the labels of its pods decide the names of service and component. Check them with kubectl selfscale services, or pass its manifest with --hpa")
+		missing = append(missing, "the labels of its pods decide the names of its group and of the workload. Check them with kubectl selfscale services, or pass its manifest with --hpa")
 	}
 	if w.Load != nil {
 		settings = of.Stated

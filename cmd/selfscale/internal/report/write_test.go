@@ -185,12 +185,14 @@ func TestRequestsFallOnlyWithEvidenceAndTheirObject(t *testing.T) {
 			`"limits":{"memory":"5Gi"},"requests":{"cpu":"1","memory":"5118Mi"}`, ""},
 		"limits alone": {sizes, plain, []string{deployment(`{name: app, resources: {limits: {cpu: "2", memory: 4Gi}}}`)},
 			`"limits":{"cpu":"2","memory":"4Gi"}}`, "would save 3.00 cores, but the lower CPU limit"},
-		"Guaranteed pods":                             {sizes, plain, []string{deployment(`{name: app, resources: {limits: {cpu: "2", memory: 4Gi}}}`)}, `"limits":{"cpu":"2","memory":"4Gi"}}`, "a lower memory limit could kill them"},
-		"a heap in the environment":                   {sizes, plain, []string{deployment(strings.Replace(app, "resources:", "env: [{name: JAVA_OPTS, value: -server -Xmx3g}], resources:", 1))}, cpu, "sizes its heap with -Xmx,"},
-		"a heap in the arguments":                     {sizes, plain, []string{deployment(strings.Replace(app, "resources:", "args: [--max_old_space_size=3000], resources:", 1))}, cpu, "--max_old_space_size"},
-		"a peak that grows":                           {sizes, func(hour int) string { return fmt.Sprintf("2,4Gi,%dMi,0", 200+4*hour) }, []string{deployment(app)}, cpu, "has grown by over a tenth"},
+		"Guaranteed pods":           {sizes, plain, []string{deployment(`{name: app, resources: {limits: {cpu: "2", memory: 4Gi}}}`)}, `"limits":{"cpu":"2","memory":"4Gi"}}`, "a lower memory limit could kill them"},
+		"a heap in the environment": {sizes, plain, []string{deployment(strings.Replace(app, "resources:", "env: [{name: JAVA_OPTS, value: -server -Xmx3g}], resources:", 1))}, cpu, "sizes its heap with -Xmx,"},
+		"a heap in the arguments":   {sizes, plain, []string{deployment(strings.Replace(app, "resources:", "args: [--max_old_space_size=3000], resources:", 1))}, cpu, "--max_old_space_size"},
+		"a peak that grows":         {sizes, func(hour int) string { return fmt.Sprintf("2,4Gi,%dMi,0", 200+4*hour) }, []string{deployment(app)}, cpu, "has grown by over a tenth"},
+		"a limit below an init container": {sizes, always("2,4Gi,4400Mi,1"), []string{strings.Replace(withInit(`{cpu: "2", memory: 8Gi}`), "{name: app, resources: {", "{name: app, resources: {limits: {memory: 5Gi}, ", 1)},
+			`"limits":{"memory":"5Gi"},"requests":{"cpu":"2","memory":"5118Mi"}`, "would reserve as much as today"},
 		"a large init container":                      {sizes, plain, []string{withInit(`{cpu: "2", memory: 6Gi}`)}, same, "an init container requests so much"},
-		"a smaller init container":                    {sizes, plain, []string{withInit(`{cpu: 1200m, memory: 3Gi}`)}, `"requests":{"cpu":"1500m","memory":"3Gi"}`, "would save 1.50 cores, and save 3.00 GiB"},
+		"a smaller init container":                    {sizes, plain, []string{withInit(`{cpu: 1200m, memory: 3Gi}`)}, `"requests":{"cpu":"1200m","memory":"3Gi"}`, "would save 2.40 cores, and save 3.00 GiB"},
 		"a LimitRange":                                {sizes, plain, []string{deployment(app), limitRange("maps", "default: {cpu: 4}, maxLimitRequestRatio: {cpu: 2}, min: {memory: 3Gi}")}, `"requests":{"cpu":"2","memory":"3Gi"}`, "the LimitRange team would forbid"},
 		"a LimitRange elsewhere":                      {sizes, plain, []string{deployment(app), limitRange("mail", "min: {memory: 3Gi}")}, halved, ""},
 		"a VerticalPodAutoscaler without a namespace": {sizes, plain, []string{deployment(app), strings.Replace(vpa, ", namespace: maps", "", 1)}, same, "but a VerticalPodAutoscaler"},
@@ -207,6 +209,47 @@ func TestRequestsFallOnlyWithEvidenceAndTheirObject(t *testing.T) {
 				t.Errorf("the notes lack %q:\n%s", tt.said, w.said)
 			}
 		})
+	}
+}
+
+func TestAWithheldSizeNamesAllOfItsConditions(t *testing.T) {
+	manifest := strings.Replace(withInit("{memory: 4Gi}"), "{name: app,", "{name: app, args: [-Xmx3g],", 1)
+	o := idlePods(t, sizes, func(hour int) string { return fmt.Sprintf("2,4Gi,%dMi,", 200+4*hour) })
+	w := write(t, o, manifest, hpaOn(3, onCPU), limitRange("maps", "min: {memory: 3Gi}"), strings.Replace(limitRange("maps", "min: {memory: 1Gi}"), "team", "mild", 1))
+	if len(w.Withheld) != 1 {
+		t.Fatalf("withheld are %q, want less memory", w.Withheld)
+	}
+	conditions, _, _ := strings.Cut(w.Withheld[0], ". ")
+	for _, want := range []string{"OOM kills", "init container", "-Xmx", "LimitRange team", "has grown"} {
+		if !strings.Contains(conditions, want) {
+			t.Errorf("%q lacks %q", conditions, want)
+		}
+	}
+	if strings.Contains(conditions, "mild") {
+		t.Errorf("%q names a LimitRange that allows the request", conditions)
+	}
+}
+
+func TestMoreMemoryCostsOnlyWhatAnInitContainerDoesNotReserveAlready(t *testing.T) {
+	o := idlePods(t, sizes, always("2,4Gi,4800Mi,1"))
+	o.Prices.GiBHour = .01
+	for init, more := range map[string]float64{"8000Mi": 0, "5000Mi": 1000} {
+		w := write(t, o, withInit(`{cpu: "2", memory: `+init+"}"), hpaOn(3, onCPU))
+		if w.Size == nil || w.Size.Requests[schemas.Memory] != 6000<<20 {
+			t.Fatalf("the size is %+v, want 6000Mi", w.Size)
+		}
+		gib := 3 * more / 1024
+		if added := w.Recommended.CostPerMonth - w.Today.CostPerMonth; math.Abs(w.Size.Saved.GiB+gib) > .001 || math.Abs(added-7.2*gib) > .001 {
+			t.Errorf("beside %s, it saves %.2f GiB and adds %.2f a month, want %.2f GiB more", init, w.Size.Saved.GiB, added, gib)
+		}
+	}
+}
+
+func TestAFolderIsRefusedAsThePageBeforeAnyWork(t *testing.T) {
+	o := cli.ReportOptions{Out: t.TempDir()}
+	o.History = "absent.csv"
+	if err := report.Run(t.Context(), o, cli.Console{}); err == nil || !strings.Contains(err.Error(), "--out must be a file") {
+		t.Errorf("the error is %v", err)
 	}
 }
 
