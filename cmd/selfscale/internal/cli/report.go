@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -152,15 +151,17 @@ type Prices struct {
 // Known reports whether there is a price.
 func (p Prices) Known() bool { return p.CoreHour+p.GiBHour+p.GPUHour > 0 }
 
+// mostPrice is the highest price. It keeps all sums finite.
+const mostPrice = 1e9
+
 // currencyName matches the name or the sign of a currency.
 var currencyName = regexp.MustCompile(`^[\pL\p{Sc}.]{0,8}$`)
 
 // check returns an error for a price or a currency that is none. That of GPUs has a check of its own.
 func (p Prices) check(cmd *cobra.Command) error {
-	const most = 1e9
 	switch {
-	case !(0 <= p.CoreHour && p.CoreHour <= most && 0 <= p.GiBHour && p.GiBHour <= most):
-		return usagef(cmd, "--price-core-hour and --price-gib-hour must be from 0 to %.0f, but are %v and %v", most, p.CoreHour, p.GiBHour)
+	case !(0 <= p.CoreHour && p.CoreHour <= mostPrice && 0 <= p.GiBHour && p.GiBHour <= mostPrice):
+		return usagef(cmd, "--price-core-hour and --price-gib-hour must be from 0 to %.0f, but are %v and %v", mostPrice, p.CoreHour, p.GiBHour)
 	case !currencyName.MatchString(p.Currency):
 		return usagef(cmd, "--price-currency must be up to 8 letters or a sign, such as EUR or $, but is %q", p.Currency)
 	case p.Currency != "" && !p.Known():
@@ -218,8 +219,8 @@ for example the output of "helm template".
 			if err := check(); err != nil {
 				return err
 			}
-			if v := o.Prices.GPUHour; !(v >= 0 && o.GPUs >= 0) || math.IsInf(v+o.GPUs, 0) {
-				return usagef(cmd, "--price-gpu-hour and --gpu-request must be numbers from 0 on, but are %v and %v", v, o.GPUs)
+			if v := o.Prices.GPUHour; !(min(v, o.GPUs) >= 0 && max(v, o.GPUs) <= mostPrice) {
+				return usagef(cmd, "--price-gpu-hour and --gpu-request must be numbers from 0 to %.0f, but are %v and %v", mostPrice, v, o.GPUs)
 			}
 			if err := o.Prices.check(cmd); err != nil {
 				return err

@@ -52,7 +52,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c 
 	}
 	in.match(hpas, components, file.To)
 	if len(all) == 0 && slices.ContainsFunc(components, func(x history.Summary) bool { return x.CPU || x.Load }) {
-		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: the usage of a component must cover at least 3 whole days, but none has the rows of one, from %s to %s",
+		return nil, schemas.Errorf(schemas.CodeInvalidData, "%s: the usage of a workload must cover at least 3 whole days, but none has the rows of one, from %s to %s",
 			in.Source, file.From.Format(time.DateOnly), file.To.Format(time.DateOnly))
 	}
 	var last *workload

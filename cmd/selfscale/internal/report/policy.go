@@ -9,6 +9,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/schemas"
+	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
 
 // replayedSettings are those of a policy that a replay follows. All others, also future ones, are
@@ -61,8 +62,26 @@ func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
 	if left != nil {
 		note("the simulation leaves out %s", strings.Join(left, ", "))
 	}
+	if names := withoutMode(p, in); names != nil {
+		note("it sets no mode for %s, but the simulation assumes Auto. To leave workloads out, name the others as arguments", someOf(names))
+	}
 	if slices.ContainsFunc(in.Workloads, func(w *workload) bool { id, _ := w.component(); return id.Service != p.Spec.Service }) {
-		note("it is tried on all workloads, not only on those of service %q", p.Spec.Service)
+		note("it is tried on all workloads, not only on those of the group %q", p.Spec.Service)
 	}
 	return notes
+}
+
+// withoutMode names the workloads that a policy passes over, if it sets the mode of single ones only.
+func withoutMode(p *cli.TriedPolicy, in *input) (names []string) {
+	withMode := slices.DeleteFunc(slices.Clone(p.Spec.Components), func(c v1alpha1.ComponentSettings) bool { return c.Mode == nil })
+	if p.Spec.Mode != nil || len(withMode) == 0 {
+		return nil
+	}
+	for _, w := range in.Workloads {
+		id, _ := w.component()
+		if !slices.ContainsFunc(withMode, func(c v1alpha1.ComponentSettings) bool { return c.Name == id.Component }) {
+			names = append(names, w.label())
+		}
+	}
+	return names
 }

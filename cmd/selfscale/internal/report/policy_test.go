@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -50,5 +51,23 @@ func TestAPolicyIsReplayedOrItsRestIsNamed(t *testing.T) {
 	want := []string{`p.yaml: component "db" is left out, because no workload has that name.`, "p.yaml: the simulation leaves out hold."}
 	if diff := cmp.Diff(want, got.Notes[len(got.Notes)-2:]); diff != "" {
 		t.Errorf("notes (-want +got):\n%s", diff)
+	}
+}
+
+func TestAReplayNamesTheWorkloadsThatAPolicyDoesNotSwitchOn(t *testing.T) {
+	o := cli.ReplayOptions{Protection: "balanced", Output: cli.JSONOutput, Policies: []cli.TriedPolicy{{Name: "p.yaml"}}}
+	o.Days = 3
+	o.History = nineDaysEvery(t, 60, "time,service,component,cpu,cpu_request", func(at int, _ float64) string {
+		return fmt.Sprintf("%d,maps,web,0.3,1\n%[1]d,maps,api,0.3,1", at)
+	})
+	if err := yaml.UnmarshalStrict([]byte("{service: maps, components: [{name: web, mode: Auto}]}"), &o.Policies[0].Spec); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := report.Replay(t.Context(), o, cli.Console{Out: &out, Log: io.Discard}); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(out.String(), "it sets no mode for maps/api, but") {
+		t.Errorf("the replay is\n%s", out.String())
 	}
 }

@@ -98,3 +98,28 @@ func TestTheTableFitsATerminalAndEndsWithTheMoneyOfAMonth(t *testing.T) {
 		t.Errorf("the report is\n%s", out)
 	}
 }
+
+func TestTheLongestNamesFitATerminal(t *testing.T) {
+	group, name := strings.Repeat("g", 63), strings.Repeat("web", 21)
+	o := cli.ReportOptions{Output: cli.TableOutput}
+	o.History = nineDaysEvery(t, 60, "time,service,component,cpu,cpu_request", func(at int, _ float64) string {
+		return fmt.Sprintf("%d,%s,%s,0.3,1", at, group, name)
+	})
+	out := run(t, o)
+	for line := range strings.Lines(out) {
+		if utf8.RuneCountInString(line) > 101 {
+			t.Errorf("this line is too long: %s", line)
+		}
+	}
+	if !strings.Contains(out, "\n"+group+"/\n"+name+"\n") {
+		t.Errorf("the name must break after its slash:\n%s", out)
+	}
+}
+
+func TestAnOffPeakMinimumThatLowersNothingIsNamed(t *testing.T) {
+	o := idlePods(t, sizes, always("2,4Gi,1Gi,0"))
+	o.OffPeakMin = 9
+	if w := write(t, o, deployment(app), hpaOn(9, onCPU)); !strings.Contains(w.said, "--off-peak-min 9 is not below the minReplicas of maps/web") {
+		t.Errorf("the notes are\n%s", w.said)
+	}
+}

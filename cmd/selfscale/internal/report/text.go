@@ -89,7 +89,7 @@ func (r *Report) table() (*cli.Table, []string) {
 			marks += fmt.Sprintf("[%d]", 1+slices.Index(texts, text))
 		}
 		settings := strings.Split(breakLines(strings.TrimSuffix(x.of.settings(), " cpu"), settingsWidth), "\n")
-		t.Row(slices.Concat([]string{x.of.label(), settings[0]}, cells, []string{marks})...)
+		t.Row(slices.Concat([]string{breakLines(x.of.label(), width), settings[0]}, cells, []string{marks})...)
 		for _, line := range settings[1:] {
 			t.Row("", line)
 		}
@@ -143,10 +143,27 @@ func wrapped(line, indent string) string {
 	return line[:len(line)-len(text)] + strings.ReplaceAll(breakLines(text, width-len(indent)), "\n", "\n"+indent)
 }
 
-// breakLines is [cli.WrapText], but keeps a number with its percent sign.
+// breakLines is [cli.WrapText], but keeps a number with its percent sign, and breaks a name that is longer than a line.
 func breakLines(text string, most int) string {
 	const glued = "\u00a0%"
-	return strings.ReplaceAll(cli.WrapText(strings.ReplaceAll(text, " %", glued), most), glued, " %")
+	var lines []string
+	for line := range strings.SplitSeq(cli.WrapText(strings.ReplaceAll(text, " %", glued), most), "\n") {
+		lines = append(lines, breakName(line, most)...)
+	}
+	return strings.ReplaceAll(strings.Join(lines, "\n"), glued, " %")
+}
+
+// breakName breaks a word into lines, if possible after a slash. A command stays whole, so that it can be copied.
+func breakName(word string, most int) (lines []string) {
+	for utf8.RuneCountInString(word) > most && !strings.Contains(word, "`") {
+		line := string([]rune(word)[:most])
+		if i := strings.LastIndex(line, "/"); i > 0 {
+			line = line[:i+1]
+		}
+		lines = append(lines, line)
+		word = word[len(line):]
+	}
+	return append(lines, word)
 }
 
 // headline says which days the table is about.
