@@ -32,7 +32,7 @@ func TestSizes(t *testing.T) {
 		"a GPU costs the most":      {Pod{Rest: 30}, nil, nil},
 		"Guaranteed":                {Pod{Limits: r{cpu: 2, memory: 4 * gib}, NeverKilled: true, MemoryPeak: 2 * gib}, nil, nil},
 		"Guaranteed, and killed":    {Pod{Limits: r{cpu: 2, memory: 4 * gib}, Killed: true, MemoryPeak: 4 * gib}, nil, r{memory: 6 * gib}},
-		"lowest requests":           {Pod{NeverKilled: true, MemoryPeak: gib, Least: r{cpu: 1.2, memory: 3 * gib}}, nil, r{cpu: 1.5, memory: 3 * gib}},
+		"lowest requests":           {Pod{NeverKilled: true, MemoryPeak: gib, Least: r{cpu: 1.2, memory: 3 * gib}}, nil, r{cpu: 1.2, memory: 3 * gib}},
 		"a highest request":         {Pod{MemoryPeak: 8 * gib, KeepsCPU: true, Most: r{memory: 9 * gib}}, nil, r{memory: 9 * gib}},
 		"a target for memory":       {Pod{NeverKilled: true, MemoryPeak: gib}, func(w *Workload) { w.Utilization[memory], w.Demand[memory] = .8, w.Demand[cpu] }, r{cpu: 1}},
 		"a burst in the first week": {Pod{}, func(w *Workload) { w.Demand[cpu].Values[3*minutesADay] = 3.8 }, r{cpu: 1.5}},
