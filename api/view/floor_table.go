@@ -135,6 +135,8 @@ func (t *floorTable) withheld() string {
 		return "The mode is Off, so the workload gets no floor."
 	case t.c.PolicyError != "":
 		return "The ScalingPolicy is not valid, so the workload is in mode Shadow until you correct it."
+	case t.c.Withheld != "" && t.c.AutoscalerMin != nil && *t.c.AutoscalerMin != *t.own.Replicas:
+		return "The installation is read-only, so a floor from before that stays until you run selfscale release --all."
 	case t.c.Withheld != "":
 		return "The installation is read-only, so it writes no floor."
 	case t.c.Policy.Mode == schemas.Shadow:

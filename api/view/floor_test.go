@@ -95,6 +95,9 @@ func TestTheTableOfFloorsNamesTheRealCause(t *testing.T) {
 		}, {
 			wire.Component{Policy: wire.Policy{Mode: schemas.Shadow, MinReplicas: 2}, AutoscalerMin: &two, PolicyError: "minReplicas exceeds maxReplicas"},
 			wire.Decision{MinReplicas: 8}, wire.OwnMinimum, "The ScalingPolicy is not valid",
+		}, {
+			wire.Component{Policy: wire.Policy{Mode: schemas.Shadow, MinReplicas: 2}, AutoscalerMin: &eight, ScalingEvent: "prod/sale", Withheld: "it is read-only"},
+			wire.Decision{MinReplicas: 8}, wire.EventFloor, "stays until you run selfscale release --all",
 		}, { // The minReplicas of the policy is a default, which no autoscaler has.
 			wire.Component{Policy: wire.Policy{Mode: schemas.Auto, MinReplicas: 1}, Target: &wire.Target{Scalable: true, Conflict: "Deployment/web is scaled by two HPAs"}},
 			wire.Decision{MinReplicas: 8}, "", "Deployment/web is scaled by two HPAs",

@@ -82,7 +82,8 @@ func newWorkloads(do *Commands, console Console) *cobra.Command {
 		Short:   "List workloads with their modes, floors and reasons",
 		Long: `workloads lists the workloads that self-scaling has found, as NAMESPACE/GROUP/WORKLOAD. FLOOR is the
 minReplicas that the autoscaler has now or, in mode Shadow, would have. REASON says why in one word,
-and selfscale explain gives the details.`,
+and selfscale explain gives the details. The list may be about a minute old, while explain reads the
+autoscaler when you ask.`,
 		Example: `  selfscale workloads
   selfscale workloads --attention
   selfscale workloads --namespace prod -l tier=web --watch

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/self-scaling/self-scaling/api/wire"
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
@@ -39,7 +40,7 @@ func Explain(ctx context.Context, o cli.ExplainOptions, c cli.Console) error {
 
 // blockedEvents says what keeps running events from giving a workload its pods. Its autoscaler has no trace of that.
 func (c *Connection) blockedEvents(ctx context.Context, id wire.ComponentID) (warnings []string) {
-	ctx, cancel := context.WithTimeout(ctx, optionalTime)
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // the table is worth showing without them
 	defer cancel()
 	list, err := c.ScalingEventsWithWorkloads(ctx, id.Namespace)
 	switch {

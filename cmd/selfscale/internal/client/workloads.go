@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -34,7 +33,6 @@ func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
 			return table(all.Items), err
 		})
 	}
-	api.lookAgain(ctx, o.Namespace)
 	all, err := api.filtered(ctx, o.Filter, o.Mode)
 	if err != nil {
 		return err
@@ -51,19 +49,6 @@ func Services(ctx context.Context, o cli.ServicesOptions, c cli.Console) error {
 		return err
 	}
 	return show(c, o.Output, table(all.Items))
-}
-
-// optionalTime limits a request without which a command still has an answer.
-const optionalTime = 5 * time.Second
-
-// lookAgain has the server read the autoscalers, of which it otherwise shows what they had up to a minute ago.
-// That is better than nothing, so a failure is no error.
-func (c *Connection) lookAgain(ctx context.Context, namespace string) {
-	ctx, cancel := context.WithTimeout(ctx, optionalTime)
-	defer cancel()
-	for range c.Components(ctx, client.Query{Namespace: namespace, Page: 1, Fresh: true}) {
-		break
-	}
 }
 
 // hidden says that the caller sees only other namespaces than one, or returns "".

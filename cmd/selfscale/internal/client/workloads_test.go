@@ -11,15 +11,11 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// installationOfATeam shows its caller only the namespace prod. The autoscaler of its workload has had a
-// minReplicas of 2 at the last look, and has 7 now. An event cannot give it more.
+// installationOfATeam shows its caller only the namespace prod. The autoscaler of its workload has a
+// minReplicas of 7, and an event cannot give it more.
 func installationOfATeam(t *testing.T) cli.ServerOptions {
-	least := 2
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Query().Has("fresh") {
-			least = 7
-		}
-		web := fmt.Sprintf(`{"id":{"namespace":"prod","service":"shop","component":"web"},"policy":{"mode":"Auto"},"autoscalerMinReplicas":%d,"floors":[{"title":"Limit"}]}`, least)
+		const web = `{"id":{"namespace":"prod","service":"shop","component":"web"},"policy":{"mode":"Auto"},"autoscalerMinReplicas":7,"floors":[{"title":"Limit"}]}`
 		w.Header().Set("Content-Type", "application/json")
 		switch path := r.URL.Path; {
 		case path == "/v1/status":
@@ -40,7 +36,7 @@ func installationOfATeam(t *testing.T) cli.ServerOptions {
 	return cli.ServerOptions{Server: server.URL}
 }
 
-func TestWorkloadsShowsThePresentMinReplicasWithoutADecision(t *testing.T) {
+func TestWorkloadsShowsTheMinReplicasWithoutADecision(t *testing.T) {
 	var out strings.Builder
 	err := Services(t.Context(), cli.ServicesOptions{ServerOptions: installationOfATeam(t)}, cli.Console{Out: &out, Log: &out})
 	if got := strings.Join(strings.Fields(out.String()), " "); err != nil || !strings.HasSuffix(got, "prod/shop/web Auto - 7 -") {
