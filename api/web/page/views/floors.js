@@ -13,7 +13,7 @@ export function Floor({c}) {
   const {zone} = useSettings();
   const floor = words.floor(c, zone);
   return html`<section class="card floor" aria-labelledby="floor">
-    <div><h2 id="floor">${floor.title}</h2><b class="num">${floor.replicas}</b> <span class="unknown">${floor.replicas === 1 ? 'replica' : 'replicas'}</span>
+    <div><h2 id="floor">${floor.title}</h2><b class=${`num ${c.attention === 'FloorNotWritten' ? 'warn-text' : ''}`}>${floor.replicas}</b> <span class="unknown">${floor.replicas === 1 ? 'replica' : 'replicas'}</span>
       ${c.decision && c.mode !== 'Off' && words.reason(c.decision.reason).look !== 'good' && html`<p><${ReasonBadge} code=${c.decision.reason} /></p>`}</div>
     <div><table class="sources"><caption class="hidden">What asks for the minReplicas of the autoscaler, in replicas</caption>
       <tbody>${(c.floors ?? []).map(f => html`<tr key=${f.source} class=${f.wins ? 'wins' : ''}>

@@ -215,7 +215,7 @@ func eventLine(e *schemas.ScalingEvent) string {
 		text = fmt.Sprintf("The event %s starts at %s for %s", key, stamp(s.Start), total)
 	}
 	if s.Total.Blocked > 0 {
-		text += fmt.Sprintf(" (%d blocked)", s.Total.Blocked)
+		text += fmt.Sprintf("; %d will lack pods", s.Total.Blocked)
 	}
 	if len(s.Warnings) > 0 {
 		text += ", with a warning"

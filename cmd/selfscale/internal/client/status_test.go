@@ -47,7 +47,7 @@ func TestTheStatusOfAThousandWorkloadsFitsOneScreen(t *testing.T) {
 			t.Fatalf("there are %d lines, and one is %q", len(lines), line)
 		}
 	}
-	for _, want := range []string{"No problem was found.", "50 workloads", "45 more", "a saving of 2500.00 EUR", "holds 181 of 334 workloads (153 blocked)", "8 more events", "--promotion"} {
+	for _, want := range []string{"No problem was found.", "50 workloads", "45 more", "a saving of 2500.00 EUR", "holds 181 of 334 workloads; 153 will lack pods", "8 more events", "--promotion"} {
 		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("it lacks %q", want)
 		}
