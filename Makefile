@@ -156,12 +156,15 @@ test-tenants: ## deploy a team's chart with Helm 4, delete a watched namespace, 
 	$(GO) build -o bin/ ./cmd/selfscale
 	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'WaitsForUs|ADeletedNamespace|AWatchedNamespace|AnOldCRD|ManageBySelector|ACorrectedRelease' . -args -selfscale '$(abspath bin/selfscale)'
 
+# Each test of Argo CD gets an API server of its own, because it leaves its Applications behind.
+with-argocd = source="$$($(GO) mod download -json github.com/argoproj/argo-cd/v3@v$(ARGOCD) | sed -n 's/.*"Dir": "\(.*\)".*/\1/p')" && tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && \
+	PATH="$$tools:$(abspath bin/argocd/bin):$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v $(1) . -args -selfscale '$(abspath bin/selfscale)' -argocd argocd -argocd-crds "$$source/manifests/crds"
+
 test-argocd: ## let Argo CD's own controller sync autoscalers under floors, and install and remove examples/gitops; needs micromamba (about 5 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale
 	test -x bin/argocd/bin/argocd || micromamba create --yes --quiet --prefix '$(abspath bin/argocd)' --channel conda-forge argocd-cli=$(ARGOCD) redis-server
-	source="$$($(GO) mod download -json github.com/argoproj/argo-cd/v3@v$(ARGOCD) | sed -n 's/.*"Dir": "\(.*\)".*/\1/p')" && tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && \
-		for test in TestArgoCD TestArgoCDInstallsAndRemovesUs; do PATH="$$tools:$(abspath bin/argocd/bin):$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run "^$$test$$" . \
-		-args -selfscale '$(abspath bin/selfscale)' -argocd argocd -argocd-crds "$$source/manifests/crds" || exit; done
+	$(call with-argocd, -run '^TestArgoCD$$')
+	$(call with-argocd, -run '^TestArgoCDInstallsAndRemovesUs$$')
 
 test-standalone: ## measure standalone with WORKLOADS=1000 on kwok, and with a tenth of them (about 15 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale
