@@ -42,7 +42,9 @@ func TestArgoCDInstallsAndRemovesUs(t *testing.T) {
 		})
 	}
 	check(t, synced())
-	check(t, eventually(func() error { return is(field("self-scaling", "pods", "{.items[*].metadata.name}"), "self-scaling-standalone-0") }))
+	check(t, eventually(func() error {
+		return is(field("self-scaling", "pods", "{.items[*].metadata.name}"), "self-scaling-standalone-0")
+	}))
 
 	s := home.start(t) // in place of that pod, with its account and its arguments
 	s.cycle(t)

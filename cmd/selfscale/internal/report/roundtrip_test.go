@@ -96,15 +96,15 @@ func (f *follower) surround(r *rand.Rand, least int) {
 	f.options.Prices = cli.Prices{CoreHour: .04, GiBHour: .005, Currency: "EUR"}
 }
 
-// life is a workload under its manifests, without floors.
-type life struct {
+// unfloored is a workload under its manifests, without floors.
+type unfloored struct {
 	workload *replay.Workload
 	judged   report.Outcome
 	reserved schemas.Requests // by a pod
 }
 
 // month returns what a month costs at the replica-hours of the two judged days.
-func (l *life) month(o report.Outcome) float64 {
+func (l *unfloored) month(o report.Outcome) float64 {
 	return 15 * o.ReplicaHours * (.04*l.reserved[schemas.CPU] + .005*l.reserved[schemas.Memory]/(1<<30))
 }
 
@@ -116,7 +116,7 @@ var firstDay = time.Date(2026, 4, 6, 0, 0, 0, 0, time.UTC)
 
 // live runs the nine days under the manifests, without floors. It makes them the history of the next
 // report, and judges the last two.
-func (f *follower) live(t *testing.T) *life {
+func (f *follower) live(t *testing.T) *unfloored {
 	var judged replay.Totals
 	budget := fmt.Sprintf("{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web, namespace: maps}, spec: {minAvailable: %d, selector: {}}}", f.available)
 	f.options.HPA = saved(t, "all.yaml", "# rendered\n"+f.deployment+"\n---\n# rendered\n"+f.scaler+"\n---\n# rendered\n"+budget)
@@ -148,11 +148,11 @@ func (f *follower) live(t *testing.T) *life {
 		t.Fatal(err)
 	}
 	f.options.History = saved(t, "web.csv", string(rows))
-	return &life{w, outcomeOf(judged), cluster.Reserved(&file.Workload(ref).Template.Spec)}
+	return &unfloored{w, outcomeOf(judged), cluster.Reserved(&file.Workload(ref).Template.Spec)}
 }
 
 // tuned returns the judged days, each with the target and the window that were the cheapest in the week before it.
-func (l *life) tuned(t *testing.T, price tuning.Price) report.Outcome {
+func (l *unfloored) tuned(t *testing.T, price tuning.Price) report.Outcome {
 	days := func(w replay.Workload) (all [9]replay.Totals) {
 		minute := 0
 		_, err := replay.Run(replay.Config{}, &w, firstDay, make([]int32, 9*1440), func(m *replay.Minute) {
@@ -243,7 +243,7 @@ func (f *follower) report(t *testing.T) written {
 type audit struct {
 	*testing.T
 	text   string // without its layout
-	before *life
+	before *unfloored
 	// points and minutes are the largest differences so far: of a cost in points of today's, and of bad minutes.
 	points  float64
 	minutes int
@@ -268,7 +268,7 @@ func (a *audit) near(name string, said, got, slack float64) {
 }
 
 // total checks the bad minutes of a total, and the change of the cost that is printed for it.
-func (a *audit) total(name string, said report.Outcome, change float64, got report.Outcome, pods *life) {
+func (a *audit) total(name string, said report.Outcome, change float64, got report.Outcome, pods *unfloored) {
 	a.Helper()
 	today := a.before.judged
 	really := 100 * (pods.month(got)/a.before.month(today) - 1)
@@ -302,7 +302,7 @@ func (a *audit) compared(w *written, floors, applied, tuned report.Outcome) {
 }
 
 // followed checks the totals of the recommendations. After is under their patches, and got under their policy as well.
-func (a *audit) followed(w *written, after *life, got report.Outcome) {
+func (a *audit) followed(w *written, after *unfloored, got report.Outcome) {
 	today := a.before.judged
 	a.total("as recommended", w.Recommended, a.printed(` total \d+ \S+ \d+ (?:same|\S+ %) \d+ (?:same|(\S+) %)`), got, after)
 	a.total("the conclusion", w.Recommended, a.concluded("follow the recommendations"), got, after)
@@ -319,8 +319,8 @@ func (a *audit) followed(w *written, after *life, got report.Outcome) {
 	a.near("the money of another size", w.Size.Saved.MoneyPerMonth, a.before.month(today)-after.month(resized), a.before.month(today)/50)
 }
 
-// round follows one report, and returns it with the life under its patches.
-func (f *follower) round(a *audit) (written, *life) {
+// round follows one report, and returns it with the workload under its patches.
+func (f *follower) round(a *audit) (written, *unfloored) {
 	t := a.T
 	w := f.report(t)
 	a.text = strings.Join(strings.Fields(w.said), " ")
