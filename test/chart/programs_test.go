@@ -35,6 +35,15 @@ func knownFlags(t *testing.T, program string, command ...string) []string {
 	return flags
 }
 
+// takesOldSpelling reports whether a program takes a flag that its help hides. The chart keeps such a spelling, because
+// the image may be an earlier one. A program that knows the flag asks for its value.
+func takesOldSpelling(t *testing.T, flag, program string, command ...string) bool {
+	cmd := exec.CommandContext(t.Context(), "go", slices.Concat([]string{"run", "-trimpath", "./cmd/" + program}, command, []string{"--help", "--" + flag})...)
+	cmd.Dir = filepath.Join("..", "..")
+	out, _ := cmd.CombinedOutput() // it fails either way
+	return strings.Contains(string(out), "must have a value")
+}
+
 var isFlag = regexp.MustCompile(`^--?([a-z-]+)(=|$)`)
 
 func TestEveryProgramKnowsTheFlagsThatItIsGiven(t *testing.T) {
@@ -88,7 +97,7 @@ func TestEveryProgramKnowsTheFlagsThatItIsGiven(t *testing.T) {
 		known := knownFlags(t, program, strings.Fields(command)...)
 		for f := range flags {
 			n++
-			if !slices.Contains(known, f) {
+			if !slices.Contains(known, f) && !takesOldSpelling(t, f, program, strings.Fields(command)...) {
 				t.Errorf("%s is given the flag -%s, but knows only %v", key, f, known)
 			}
 		}
