@@ -212,6 +212,7 @@ func TestComponent(t *testing.T) {
 	p.click("button", "7 days")
 	p.until("the table reaches further back", `document.querySelectorAll('.as-table tbody tr').length > 400`)
 
+	p.click("summary", "Show the decisions behind the forecast-based floors")
 	p.click("button", "Why: shop/checkout/api")
 	p.until("an earlier decision is explained", `document.querySelectorAll('.explanation').length === 2`)
 	p.fits()
@@ -690,6 +691,7 @@ func TestOpenedDecision(t *testing.T) {
 	w := newWorld(t, setup{})
 	p := newTab(t, desk)
 	p.open(w.url + "#/decisions")
+	p.click("summary", "Show the decisions behind the forecast-based floors")
 	p.click("button", "Why: shop/checkout/api")
 	p.until("it is explained", `document.querySelector('tr.detail .explanation')`)
 	var link string
