@@ -29,7 +29,11 @@ type floorTable struct {
 // Floors says why the autoscaler of a component has its minReplicas. The decision d is the whole of n, which may be nil.
 func (v *View) Floors(ctx context.Context, c *wire.Component, n *Newest, d *wire.Decision, now time.Time) []wire.FloorSource {
 	t := floorTable{c: c, n: n, d: d, now: now}
-	t.fill(*cmp.Or(c.AutoscalerMin, &c.Policy.MinReplicas))
+	floor := *cmp.Or(c.AutoscalerMin, &c.Policy.MinReplicas)
+	if n != nil && c.Policy.Mode == schemas.Auto {
+		floor = n.Present(c, now)
+	}
+	t.fill(floor)
 	if t.realTime.Replicas != nil {
 		t.realTime.Why += v.latestUsage(ctx, c.ID, t.liveTerms().Metric)
 	}
