@@ -38,7 +38,7 @@ const reasons = {
 // troubles are the causes for attention that are not the reason of a decision.
 const troubles = {
   FloorNotWritten: {title: 'Floor not written', look: 'warn', text: 'The floor is not on the autoscaler.'},
-  MaxReplicasTooLow: {title: 'maxReplicas too low', look: 'warn', text: 'The forecast of the next day needs more pods than maxReplicas allows.'},
+  MaxReplicasTooLow: {title: 'Max too low', look: 'warn', text: 'The forecast of the next day needs more pods than maxReplicas allows.'},
   BudgetLimited: {title: 'Limited by budget', look: 'warn', text: 'The budget has limited the floors.'},
 };
 
