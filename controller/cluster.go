@@ -62,6 +62,8 @@ type Component struct {
 	// Settings spells what people have set about its floor, in any form. A change asks for a new
 	// decision.
 	Settings string
+	// Edited means that its policy has changed since a controller last wrote its status.
+	Edited bool
 	// Defaults is [schemas.Policy.Defaults] of its policy.
 	Defaults string
 	// Target is the workload, such as "Deployment/web". It may be empty.

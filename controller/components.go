@@ -135,7 +135,7 @@ func earlier(t time.Time, moves schemas.Moves, now time.Time) time.Time {
 
 // undecided reports whether the newest decision no longer fits a component that gets floors, in mode Auto or
 // Shadow: it was switched on, or its settings have changed. If this controller does not know the component yet, the
-// newest decision has the mode before. If there is no decision either, the component is new and has no
+// newest decision has the mode before, and its policy shows an edit that no controller has seen. If there is no decision either, the component is new and has no
 // usage to decide from.
 func undecided(c, before *Component, known bool, decision *schemas.Decision) bool {
 	if !c.scaled() {
@@ -144,7 +144,7 @@ func undecided(c, before *Component, known bool, decision *schemas.Decision) boo
 	if known {
 		return !before.scaled() || c.Settings != before.Settings || c.Defaults != before.Defaults
 	}
-	return decision != nil && (decision.Policy.Mode != schemas.Auto || decision.Policy.Defaults != c.Defaults)
+	return c.Edited || decision != nil && (decision.Policy.Mode != schemas.Auto || decision.Policy.Defaults != c.Defaults)
 }
 
 // floorsEnded reports whether a component still has a floor, but may no longer have one.

@@ -14,3 +14,12 @@ func TestANewControllerAsksForARunIfTheDefaultsHaveChanged(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEditWhileNoControllerRanStartsARun(t *testing.T) {
+	decision := &schemas.Decision{Policy: schemas.Policy{Mode: schemas.Auto}}
+	for _, edited := range []bool{false, true} {
+		if got := undecided(&Component{Mode: schemas.Auto, Edited: edited}, &Component{}, false, decision); got != edited {
+			t.Errorf("with a policy that was edited: %t, a run is asked for: %t", edited, got)
+		}
+	}
+}

@@ -191,6 +191,7 @@ func component(c *workloads.Workload, policies cluster.Policies) controller.Comp
 	default:
 		out.Mode, out.Unscaled, out.Settings = c.Policy.Mode, c.Unscaled(&c.Policy), settings(c)
 		out.Defaults = c.Policy.Defaults
+		out.Edited = own != nil && len(own.Status.Conditions) > 0 && own.Status.Conditions[0].ObservedGeneration < own.Generation
 	}
 	return out
 }
