@@ -254,7 +254,8 @@ func (t *floorTable) realTimeRow() wire.FloorSource {
 	live := cmp.Or(t.c.LiveFloor, &wire.LiveFloor{})
 	switch {
 	case live.Replicas > 0 && (t.current() || t.c.Policy.Mode != schemas.Shadow): // in mode Shadow, no autoscaler has it
-		floor := min(live.Replicas, t.c.Policy.MaxReplicas)
+		// A policy's new maxReplicas reaches the autoscaler only with the next run.
+		floor := min(live.Replicas, max(t.c.Policy.MaxReplicas, *cmp.Or(t.c.AutoscalerMin, new(int32))))
 		row.Replicas = &floor
 		row.Why = sentence(t.realTimeReason())
 	case !t.current() || !t.n.Reason.HasFloor():

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -175,8 +176,11 @@ func (x *explaining) compareForecast(c *wire.Component, statistic schemas.Statis
 		want = f.PeakAt(step, c.Decision.Policy.Quantile/100)
 	}
 	x.seen["cites a forecast"]++
-	if got := replicas.Quantity(schemas.CPU, want); got != cited {
-		x.t.Errorf("%v cites a %s of %s at %s, where the forecast has %s", c.ID, statistic, cited, clock, got)
+	var cores float64
+	_, err = fmt.Sscan(cited, &cores)
+	check(x.t, err)
+	if math.Abs(cores-want) > want/1000 { // the last of four digits may differ
+		x.t.Errorf("%v cites a %s of %s at %s, where the forecast has %g", c.ID, statistic, cited, clock, want)
 	}
 }
 
