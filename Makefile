@@ -4,6 +4,18 @@ GO ?= go
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X main.version=$(VERSION)
 
+# All targets compile with the same flags, and .ci/tier reads these two lines, so each package is
+# compiled once. Tests are built as what ships is: without C, without this machine's paths and
+# without what only debuggers read. make lint vets them. The compiler is faster if it collects its
+# garbage late. To debug, use go test itself, or make test GOFLAGS=.
+export CGO_ENABLED := 0
+export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false -ldflags=-w -vet=off '-toolexec=env GOGC=off GOMEMLIMIT=1500MiB'
+# .goreleaser.yaml alone says how the files of a release are built, and they name their commit.
+snapshot release sbom: GOFLAGS :=
+
+# go test for a target with a filter. It fails if that matches no test.
+FILTERED := '$(CURDIR)/.ci/filtered' $(GO) test
+
 # Pinned, and run without becoming a dependency of the module.
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
@@ -17,6 +29,9 @@ TAGS := apiserver,closedloop,compat,demo,e2e,gitops,load,measure,minio,nginx,pag
 # The modules that make lint checks.
 LINTED ?= . test/gitops charts/images test/page
 
+# The packages that make test runs, and flags for go test.
+PKG := ./...
+
 # Where the demonstration writes, and how long each fuzz target runs.
 OUT ?= selfscale-demo
 FUZZTIME ?= 10s
@@ -27,12 +42,12 @@ SHOTS ?= bin/page
 
 # With VERBOSE=, the tests on a cluster print only what fails, with its message first.
 VERBOSE ?= -v
-E2E := $(GO) test -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/e2e
+E2E := $(FILTERED) -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/e2e
 # The tests on a cluster that take long, or break what the others need. They are in the long tier.
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|OffPeak|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-argocd test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-mixtures test-slo test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
+.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-argocd test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-mixtures test-slo test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity test-off-peak e2e-off-peak
 
 ##@ Everyday
 
@@ -52,7 +67,7 @@ demo: ## show on recorded usage what self-scaling saves, into OUT=selfscale-demo
 	$(GO) run ./cmd/selfscale/demo --out $(OUT)
 
 build: ## build all binaries into bin/, kubectl's plugin among them
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ $(dir $(wildcard ./cmd/*/main.go))
+	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ $(dir $(wildcard ./cmd/*/main.go))
 	ln -sf selfscale bin/kubectl-selfscale
 	ln -sf selfscale bin/kubectl_complete-selfscale
 
@@ -64,8 +79,8 @@ verify: ## run the gate, which every change must pass
 
 ##@ The gate: .ci/run runs these for every change
 
-test: ## run the tests that need neither network nor server
-	$(GO) test ./...
+test: ## run the tests that need neither network nor server, or only those of PKG=./autoscaler/replicas
+	$(GO) test $(PKG)
 
 lint: ## check form: gofmt, vet, staticcheck, go.mod, import arrows
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -74,7 +89,7 @@ lint: ## check form: gofmt, vet, staticcheck, go.mod, import arrows
 		$(GO) -C $$module vet -tags $(TAGS) ./...; \
 		$(GO) -C $$module run $(STATICCHECK) -tags $(TAGS) ./...; \
 		$(GO) -C $$module mod tidy -diff; done
-	$(GO) test -count=1 ./schemas -run 'Imports|Violations'
+	$(FILTERED) -count=1 ./schemas -run 'Imports|Violations'
 
 lint-python: ## check the types of test/chronos with mypy (installed on first use)
 	"$$(.ci/python mypy==2.5.0)" -m mypy --config-file test/chronos/mypy.ini test/chronos
@@ -86,7 +101,7 @@ test-chart: ## test the chart, the CRD, the builder of images, and Parquet again
 	@set -ex; for module in test/chart test/crd charts/images schemas/columnar/compat; do $(GO) -C $$module test -count=1 -timeout 30m ./...; done
 
 test-closed-loop: ## run weeks against simulated pods; LOOP=-whole does so with the controller and all pipelines
-	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoop' ./cmd/selfscale/internal/serve -args $(LOOP)
+	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoop' ./cmd/selfscale/internal/serve -args $(LOOP)
 
 test-demo: ## run the demonstration and hold its figures to what is promised
 	$(GO) test -count=1 -timeout 30m -tags demo -v ./test/demo
@@ -98,14 +113,14 @@ test-minio: ## run the store's suite against a real MinIO server
 	$(GO) test -count=1 -timeout 30m -tags minio -v ./test/minio/...
 
 test-nginx: ## log in with 200 groups through Debian's nginx, with its default buffers
-	nginx="$$(command -v nginx >/dev/null || $(GO) run ./test/cluster nginx)" && PATH="$${nginx:+$$nginx:}$$PATH" $(GO) test -count=1 -tags nginx -run Nginx ./cmd/internal/login
+	nginx="$$(command -v nginx >/dev/null || $(GO) run ./test/cluster nginx)" && PATH="$${nginx:+$$nginx:}$$PATH" $(FILTERED) -count=1 -tags nginx -run Nginx ./cmd/internal/login
 
 test-page: ## drive the web UI in Chromium (installed if missing on Debian); screenshots go to SHOTS=bin/page
 	@.ci/need chromium
-	tools="$$($(GO) run ./test/cluster path)" && cd test/page && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 40m -tags page -v . -args -screenshots '$(abspath $(SHOTS))' $(PAGE)
+	tools="$$($(GO) run ./test/cluster path)" && cd test/page && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 40m -tags page -v . -args -screenshots '$(abspath $(SHOTS))' $(PAGE)
 
 test-schemathesis: ## hold the REST interface to its own description, with requests that Schemathesis makes (installed on first use)
-	SCHEMATHESIS="$$(.ci/schemathesis)" $(GO) test -count=1 -timeout 20m -tags schemathesis -v -run '^TestSchemathesis' ./test/rest
+	SCHEMATHESIS="$$(.ci/schemathesis)" $(FILTERED) -count=1 -timeout 20m -tags schemathesis -v -run '^TestSchemathesis' ./test/rest
 
 ##@ The cluster tier: .ci/cluster runs these, as root on Debian
 
@@ -134,7 +149,7 @@ test-oracle: ## compare our model of the HPA with Kubernetes' own code (at most 
 	cd test/hpaoracle && $(GO) test -count=1 -timeout 30m ./...
 
 test-prometheus: ## read weeks of usage from Debian's Prometheus 2 and 3 and VictoriaMetrics (at most 30 minutes)
-	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH" $(GO) test -count=1 -tags prometheus -v -run '^TestServer' ./controller/cluster/prometheus ./cmd/selfscale/internal/report
+	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH" $(FILTERED) -count=1 -tags prometheus -v -run '^TestServer' ./controller/cluster/prometheus ./cmd/selfscale/internal/report
 
 test-release: ## run GoReleaser for a tag, against a stand-in for GitHub (about 6 minutes)
 	GOBIN='$(abspath bin)' $(GO) install $(GORELEASER)
@@ -146,19 +161,19 @@ systems: ## check that the command line compiles for Windows and macOS, too (at 
 
 test-pause: ## pause a thousand workloads on a real API server (at most 30 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale
-	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run Pause . -args -selfscale '$(abspath bin/selfscale)'
+	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 30m -tags gitops -v -run Pause . -args -selfscale '$(abspath bin/selfscale)'
 
 test-writes: ## write a thousand floors with a working and a silent webhook, and audit a read-only trial (about 3 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale ./cmd/inference
-	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'AThousandFloors|ReadOnlyTrial' . -args -selfscale '$(abspath bin/selfscale)'
+	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 30m -tags gitops -v -run 'AThousandFloors|ReadOnlyTrial' . -args -selfscale '$(abspath bin/selfscale)'
 
 test-tenants: ## deploy a team's chart with Helm 4, delete a watched namespace, replace a stuck pod and change 1,000 policies, on a real API server (about 5 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale
-	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'WaitsForUs|ADeletedNamespace|AWatchedNamespace|AnOldCRD|ManageBySelector|ACorrectedRelease' . -args -selfscale '$(abspath bin/selfscale)'
+	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 30m -tags gitops -v -run 'WaitsForUs|ADeletedNamespace|AWatchedNamespace|AnOldCRD|ManageBySelector|ACorrectedRelease' . -args -selfscale '$(abspath bin/selfscale)'
 
 # Each test of Argo CD gets an API server of its own, because it leaves its Applications behind.
 with-argocd = source="$$($(GO) mod download -json github.com/argoproj/argo-cd/v3@v$(ARGOCD) | sed -n 's/.*"Dir": "\(.*\)".*/\1/p')" && tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && \
-	PATH="$$tools:$(abspath bin/argocd/bin):$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v $(1) . -args -selfscale '$(abspath bin/selfscale)' -argocd argocd -argocd-crds "$$source/manifests/crds"
+	PATH="$$tools:$(abspath bin/argocd/bin):$$PATH" $(FILTERED) -count=1 -timeout 30m -tags gitops -v $(1) . -args -selfscale '$(abspath bin/selfscale)' -argocd argocd -argocd-crds "$$source/manifests/crds"
 
 test-argocd: ## let Argo CD's own controller sync autoscalers under floors, and install and remove examples/gitops; needs micromamba (about 5 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale
@@ -168,45 +183,45 @@ test-argocd: ## let Argo CD's own controller sync autoscalers under floors, and 
 
 test-standalone: ## measure standalone with WORKLOADS=1000 on kwok, and with a tenth of them (about 15 minutes)
 	$(GO) build -o bin/ ./cmd/selfscale
-	tools="$$($(GO) run ./test/cluster path)" && kwok="$$($(GO) run ./test/cluster kwok)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 2h -tags gitops -v -run StandaloneWith . -args -selfscale '$(abspath bin/selfscale)' -kwok "$$kwok" -workloads '$(or $(WORKLOADS),1000)'
+	tools="$$($(GO) run ./test/cluster path)" && kwok="$$($(GO) run ./test/cluster kwok)" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 2h -tags gitops -v -run StandaloneWith . -args -selfscale '$(abspath bin/selfscale)' -kwok "$$kwok" -workloads '$(or $(WORKLOADS),1000)'
 
 test-events: ## run ScalingEvents for 200 workloads on a real API server, with a ramp on kwok's nodes (about 25 minutes)
-	tools="$$($(GO) run ./test/cluster path):$$($(GO) run ./test/cluster path kube-scheduler):$$(dirname "$$($(GO) run ./test/cluster kwok)")" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 60m -tags gitops -v -run OfTwoHundred . -args -event-figures
+	tools="$$($(GO) run ./test/cluster path):$$($(GO) run ./test/cluster path kube-scheduler):$$(dirname "$$($(GO) run ./test/cluster kwok)")" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 60m -tags gitops -v -run OfTwoHundred . -args -event-figures
 
 test-obstacles: ## compare the checks and statuses of events with the pods of 50 seeded clusters (about 7 minutes)
-	tools="$$($(GO) run ./test/cluster path):$$($(GO) run ./test/cluster path kube-scheduler):$$(dirname "$$($(GO) run ./test/cluster kwok)")" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 60m -tags gitops -v -run InSeededClusters . -args -seeds 50 -first-seed '$(or $(SEED),0)'
+	tools="$$($(GO) run ./test/cluster path):$$($(GO) run ./test/cluster path kube-scheduler):$$(dirname "$$($(GO) run ./test/cluster kwok)")" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 60m -tags gitops -v -run InSeededClusters . -args -seeds 50 -first-seed '$(or $(SEED),0)'
 
 test-life: ## run the closed loop with all kinds of pods, and with rollouts, outages and incidents (about 10 minutes)
 	$(MAKE) test-closed-loop LOOP='-long -life .'
 
 test-patches: ## try the patches of the report for 500 generated workloads on a real API server (about 2 minutes)
-	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run EachWrittenPatch . -args -patched 500
+	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 30m -tags gitops -v -run EachWrittenPatch . -args -patched 500
 
 test-defaults: ## add and remove an entry of defaults for 500 HPAs, with the built program on a real API server (about 5 minutes)
 	$(GO) build -o bin/defaults/ ./cmd/selfscale ./test/internal/steady
-	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run DefaultsFor500 . \
+	tools="$$($(GO) run ./test/cluster path)" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 30m -tags gitops -v -run DefaultsFor500 . \
 		-args -selfscale $(CURDIR)/bin/defaults/selfscale -steady $(CURDIR)/bin/defaults/steady
 
 test-versity: ## run the store's suite against Versity S3 Gateway, and compose.yaml and serve --data as plain processes (at most 30 minutes)
 	$(GO) test -count=1 -timeout 30m -tags minio -v ./test/minio -args -server versitygw
 	$(GO) build -o bin/outside/ ./cmd/selfscale ./test/internal/steady
-	tools="$$($(GO) run ./test/cluster path)" && versity="$$($(GO) run ./test/cluster path versitygw)" && cd test/gitops && PATH="$$tools:$$PATH" $(GO) test -count=1 -timeout 30m -tags gitops -v -run 'OutsideTheCluster|S3Example' . \
+	tools="$$($(GO) run ./test/cluster path)" && versity="$$($(GO) run ./test/cluster path versitygw)" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 30m -tags gitops -v -run 'OutsideTheCluster|S3Example' . \
 		-args -selfscale '$(abspath bin/outside/selfscale)' -steady '$(abspath bin/outside/steady)' -versitygw "$$versity/versitygw"
 
 test-ceiling: ## run the closed loop with 200 mixtures without a ceiling of cores, and under half their peak (about 10 minutes)
-	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopUnderOneCeiling$$' ./cmd/selfscale/internal/serve -args -mixtures 200
+	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopUnderOneCeiling$$' ./cmd/selfscale/internal/serve -args -mixtures 200
 
 test-crossing: ## cross modes, events, pauses, restarts and refusals at random, with CROSSINGS=500 seeds or only SEEDS=7,16 (about 15 minutes)
-	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopCrossesTheFeatures$$' ./cmd/selfscale/internal/serve -args $(if $(SEEDS),-crossing-seeds '$(SEEDS)' -crossing-log,-crossings '$(or $(CROSSINGS),500)')
+	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopCrossesTheFeatures$$' ./cmd/selfscale/internal/serve -args $(if $(SEEDS),-crossing-seeds '$(SEEDS)' -crossing-log,-crossings '$(or $(CROSSINGS),500)')
 
 test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (about 20 minutes)
 	$(MAKE) test-closed-loop LOOP='-mixtures 200'
 
 test-slo: ## measure the setting slo in the closed loop, on the demo's workloads and on 40 mixtures (about 40 minutes)
-	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWith(SLO|Mixtures$$)' ./cmd/selfscale/internal/serve -args -slo 1 -long -with-slo -mixtures 40 $(LOOP)
+	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWith(SLO|Mixtures$$)' ./cmd/selfscale/internal/serve -args -slo 1 -long -with-slo -mixtures 40 $(LOOP)
 
 test-off-peak: ## run 12 of the mixtures with a minReplicas for the day, and an off-peak minimum (about 3 minutes)
-	$(GO) test -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithMixtures$$' ./cmd/selfscale/internal/serve -args -mixtures 12 -off-peak-min 3 $(LOOP)
+	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithMixtures$$' ./cmd/selfscale/internal/serve -args -mixtures 12 -off-peak-min 3 $(LOOP)
 
 test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Prometheus (at most 2 hours)
 	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH"; cd test/report && $(GO) test -count=1 -timeout 2h -tags report -v . -args -workloads '$(or $(WORKLOADS),25)'
@@ -222,7 +237,7 @@ test-newest: ## run test-oracle and test-gitops with Kubernetes 1.NEWEST=37.3, b
 
 e2e-writer: ## check the writer of floors against the cluster's API server (at most 60 minutes)
 	@$(MAKE) cluster
-	KUBECONFIG="$$($(GO) run ./test/cluster kubeconfig)" $(GO) test -count=1 -tags apiserver -run '^TestServer' ./controller/cluster/bind
+	KUBECONFIG="$$($(GO) run ./test/cluster kubeconfig)" $(FILTERED) -count=1 -tags apiserver -run '^TestServer' ./controller/cluster/bind
 
 e2e-manual: ## run the helm, kubectl, argo and curl lines of the manual, in each way to install (about 5 minutes)
 	@$(MAKE) cluster

@@ -75,6 +75,9 @@ func parse(page, text string) []Sample {
 
 // Args returns the arguments of a command of selfscale, however the page calls that program. It returns nil for other programs.
 func (s *Sample) Args() []string {
+	if s.Command == "make demo" {
+		return []string{"demo"}
+	}
 	for _, program := range []string{"selfscale ", "kubectl selfscale ", "go run ./cmd/selfscale ", "go run ./cmd/selfscale/"} {
 		if args, ok := strings.CutPrefix(s.Command, program); ok {
 			return strings.Fields(args)

@@ -101,7 +101,7 @@ func TestTheCommandsInTheDocumentation(t *testing.T) {
 				understands(t, p.name, line, words[3:])
 			case strings.HasPrefix(line, "kubectl selfscale "):
 				understands(t, p.name, line, words[2:])
-			case words[0] == "selfscale":
+			case words[0] == "selfscale", words[0] == "bin/selfscale":
 				understands(t, p.name, line, words[1:])
 			case slices.Contains(words, "scalingpolicy") && slices.Contains(words, "patch"):
 				var patch struct{ Spec v1alpha1.ScalingPolicySpec }
