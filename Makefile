@@ -44,10 +44,10 @@ SHOTS ?= bin/page
 VERBOSE ?= -v
 E2E := $(FILTERED) -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test/e2e
 # The tests on a cluster that take long, or break what the others need. They are in the long tier.
-BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|OffPeak|Events)
+BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|OffPeak|SLO|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-argocd test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-mixtures test-slo test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity test-off-peak e2e-off-peak
+.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-argocd test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-mixtures test-slo test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-off-peak e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity test-off-peak e2e-off-peak
 
 ##@ Everyday
 
@@ -267,9 +267,9 @@ e2e-queues: ## try the recipes for a queue and a model server, beside twins unde
 	@.ci/need redis-server && $(MAKE) cluster && $(GO) run ./test/cluster keda && $(GO) run ./test/cluster model
 	ARGO='$(ARGO)' $(E2E) -run '^TestQueues'
 
-e2e-off-peak: ## lower minReplicas, and see it return before the load and after a deployment, a pause and an uninstall (about 35 minutes)
+e2e-off-peak: ## see a lowered minReplicas return, and a raised target that misses an SLO withdrawn (about 35 minutes)
 	@$(MAKE) cluster
-	ARGO='$(ARGO)' $(E2E) -run '^TestOffPeak'
+	ARGO='$(ARGO)' $(E2E) -run '^Test(OffPeak|SLO)'
 
 e2e-balance: ## compare a replay with real autoscalers (at most 60 minutes)
 	@$(MAKE) cluster

@@ -16,6 +16,7 @@ import (
 // A lowered minimum returns before the load, and after a deployment, a pause and an uninstall. Three idle workloads
 // have a minReplicas of 3 and an off-peak minimum of 1. One of them has been busy at the same time on each earlier day.
 func TestOffPeakMinimumReturns(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t)
 	if !c.own {
 		t.Skip("needs a Prometheus that the cluster's pods reach: make cluster")

@@ -24,18 +24,24 @@ const hostIP = "10.199.0.2"
 // returns its URL. It ends with the test.
 func (r *release) prometheus(t *testing.T, days int, all ...series) string {
 	t.Helper()
-	dir := t.TempDir()
-	text := filepath.Join(dir, "history.om")
 	end := time.Now().Truncate(time.Minute)
 	// Runs that begin later must find usage, too.
-	if err := writeOpenMetrics(text, r.namespace, end.AddDate(0, 0, -days), end.Add(2*time.Hour), all); err != nil {
+	return startPrometheus(t, r.history(t, requestCores, end.AddDate(0, 0, -days), end.Add(2*time.Hour), all...), "global: {}\n")
+}
+
+// history returns the blocks of a Prometheus with the usage of pods that request some cores.
+func (r *release) history(t *testing.T, request float64, from, to time.Time, all ...series) string {
+	t.Helper()
+	dir := t.TempDir()
+	text := filepath.Join(dir, "history.om")
+	if err := writeOpenMetrics(text, r.namespace, request, from, to, all); err != nil {
 		t.Fatal(err)
 	}
 	blocks := filepath.Join(dir, "blocks")
 	if out, err := exec.CommandContext(t.Context(), debian("promtool"), "tsdb", "create-blocks-from", "openmetrics", "--max-block-duration=168h", "-q", text, blocks).CombinedOutput(); err != nil {
 		t.Fatalf("promtool: %v\n%s", err, out)
 	}
-	return startPrometheus(t, blocks, "global: {}\n")
+	return blocks
 }
 
 // startPrometheus starts a Prometheus server over a folder and returns its URL. It ends
@@ -101,7 +107,7 @@ func debian(program string) string {
 
 // writeOpenMetrics writes one pod for each component, whose Deployment has its name, scraped
 // once a minute.
-func writeOpenMetrics(path, namespace string, from, to time.Time, all []series) error {
+func writeOpenMetrics(path, namespace string, request float64, from, to time.Time, all []series) error {
 	f, err := os.Create(path)
 	if err != nil {
 		return err
@@ -133,7 +139,7 @@ func writeOpenMetrics(path, namespace string, from, to time.Time, all []series) 
 	family("kube_pod_status_ready", "gauge", `pod="NAME-0",condition="true"`, constant(1))
 	family("kube_pod_status_phase", "gauge", `pod="NAME-0",phase="Running"`, constant(1))
 	family("kube_pod_container_info", "gauge", `pod="NAME-0",container="load"`, constant(1))
-	family("kube_pod_container_resource_requests", "gauge", `pod="NAME-0",container="load",resource="cpu"`, constant(requestCores))
+	family("kube_pod_container_resource_requests", "gauge", `pod="NAME-0",container="load",resource="cpu"`, constant(request))
 	fmt.Fprintln(w, "# EOF")
 	if err := w.Flush(); err != nil {
 		return err

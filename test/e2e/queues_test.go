@@ -115,7 +115,7 @@ func readRecipes(t *testing.T) map[string]recipe {
 // arrivals returns the blocks of a Prometheus with two days of one item a second, up to now.
 func (r *release) arrivals(t *testing.T) string {
 	end, file := time.Now().Truncate(time.Minute), filepath.Join(t.TempDir(), "pods.om")
-	err := writeOpenMetrics(file, r.namespace, end.Add(-49*time.Hour), end, []series{{"shop", "mail", daily(.001, .001)}, {"shop", "llama", daily(.001, .001)}})
+	err := writeOpenMetrics(file, r.namespace, requestCores, end.Add(-49*time.Hour), end, []series{{"shop", "mail", daily(.001, .001)}, {"shop", "llama", daily(.001, .001)}})
 	pods, unread := os.ReadFile(file)
 	if err != nil || unread != nil {
 		t.Fatal(err, unread)
