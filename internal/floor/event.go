@@ -137,7 +137,7 @@ func (r Record) scheduled(in *Intent, now time.Time) (Record, bool) {
 		r.Event, r.Expires = Event{}, time.Time{}
 	}
 	if in.Action == Schedule {
-		r.Event = in.Event.without(func(e Event) bool { return min(e.Replicas, r.MaxReplicas) <= r.ownMinimum() })
+		r.Event = in.Event // also one that the user's minimum covers, because a deployment may lower that
 	}
 	r.Event = r.Event.without(func(e Event) bool { return !now.Before(e.Until) })
 	if unplanned && !r.Event.Until.Equal(before.Until) { // an empty plan ends with its event

@@ -111,9 +111,8 @@ func ParseOffPeak(text string) OffPeak {
 func (r Record) doubted(in *Intent, now time.Time) (Record, bool) {
 	before := r.OffPeak
 	deployed := r.Fields[MinReplicas].Reset
-	event := r.Event.Replicas > 0 || in.Action == Schedule && in.Event.Replicas > 0 // also one below the user's value
 	switch {
-	case before.Lowers() && (deployed || event):
+	case before.Lowers() && (deployed || r.Event.Replicas > 0):
 		r.OffPeak = OffPeak{Instead: before.Instead, Until: now.Add(offPeakBackoff)}
 	case !now.Before(before.Until), before.Lowers() && (in.Action == Untune || r.ownMinimum() > before.Instead):
 		r.OffPeak = OffPeak{}

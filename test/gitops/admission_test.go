@@ -141,6 +141,37 @@ func TestAdmissionNeverKeepsAnOffPeakMinimum(t *testing.T) {
 	}
 }
 
+// The manifest has 10 to 40 replicas, which is enough for an event of 8. No controller runs during the step.
+func TestAnEventKeepsItsPodsWhenTheUserLowersTheirMinimum(t *testing.T) {
+	for _, tt := range []struct {
+		name       string
+		step       step
+		held, back string // the minimum afterwards, and after a release
+	}{
+		{"the same manifest", applied("tool", 10, 40, 60, 300), "10", "10"},
+		{"a higher minimum", applied("tool", 12, 40, 60, 300), "12", "12"},
+		{"a minimum that is still enough", applied("tool", 9, 40, 60, 300), "9", "9"},
+		{"a minimum below the event", applied("tool", 2, 40, 60, 300), "8", "2"},
+		{"a lower maximum too", applied("tool", 2, 5, 60, 300), "5", "2"},
+		{"a patch", patched(`{"spec":{"minReplicas":7}}`), "8", "7"},
+	} {
+		for _, way := range ways[:2] {
+			for _, keda := range []bool{false, true} {
+				m := orders.Manifest{Namespace: way, Name: "sale", KEDA: keda, Min: 10, Max: 40, Target: 60, Window: 300}
+				t.Run(tt.name+"/"+way+"/"+m.Resource().Resource, func(t *testing.T) {
+					defer remove(m)
+					minimum := func() string { return strings.Fields(values(m))[0] }
+					check(t, apply(m, "tool"))
+					check(t, errors.Join(schedule(t.Context(), m, 8), is(minimum(), "10")))
+					check(t, errors.Join(tt.step(m), is(minimum(), tt.held)))
+					check(t, errors.Join(reconcile(way), is(minimum(), tt.held)))
+					check(t, errors.Join(bind.Release(t.Context(), client, live(m)), is(minimum(), tt.back)))
+				})
+			}
+		}
+	}
+}
+
 // An operator that applies after each change would otherwise never stop.
 func TestARepeatedApplyChangesNothing(t *testing.T) {
 	for _, way := range ways[:2] {

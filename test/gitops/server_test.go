@@ -238,6 +238,16 @@ func decide(m orders.Manifest, floor int32, tuning bool) error {
 	return orders.Decide(context.Background(), client, live(m), d)
 }
 
+// schedule writes the floor of an event that lasts for an hour.
+func schedule(ctx context.Context, m orders.Manifest, floor int32) error {
+	all := cluster.NewAutoscalers()
+	all.Add(m.Resource(), live(m).Object)
+	now := time.Now()
+	event := bind.EventFloor{Component: m.Component(), Autoscaler: all.All()[0], Replicas: floor, Event: "shop/sale", Until: now.Add(time.Hour), Before: floor}
+	_, err := bind.NewKeeper(client).SetEventFloors(ctx, all, now, []bind.EventFloor{event})
+	return err
+}
+
 func reconcile(namespaces ...string) error {
 	_, err := bind.Reconcile(context.Background(), client, time.Now(), orders.Keep, namespaces...)
 	return err

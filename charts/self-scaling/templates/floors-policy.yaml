@@ -66,6 +66,14 @@ spec:
         int(o.spec.metrics[variables.cpu[i][0]].resource.target.?averageUtilization.orValue(-1)))
     - name: window
       expression: "[oldObject, object].map(o, int(o.spec.?behavior.?scaleDown.?stabilizationWindowSeconds.orValue(-1)))"
+    - name: event
+      expression: >-
+        [variables.before[?'{{ $mark }}event-floor'].orValue('')].map(text, text.matches('^[0-9]{1,9} ') ? int(text.split(' ')[0]) : -1)[0]
+    # The user's own minimum has held the pods of an event, and the request lowers it.
+    - name: uncovered
+      expression: >-
+        variables.before[?'{{ $mark }}user-min-replicas'].orValue('') == string(variables.floor[0]) &&
+        variables.floor[1] < variables.floor[0] && variables.floor[1] < variables.event
     {{- range $name, $f := $fields }}
     {{- $v := printf "variables.%s" $name }}
     # The {{ $name }} is borrowed, and the request is no backup with its own record.{{ if eq $name "floor" }} An off-peak minimum is never kept.{{ end }}
@@ -73,9 +81,9 @@ spec:
       expression: >-
         {{ $v }}[0] >= 0 && {{ if ne $name "floor" }}{{ $v }}[1] >= 0 && {{ end }}variables.before[?'{{ $mark }}{{ $f.mark }}'].orValue('') == string({{ $v }}[0]) &&
         variables.before[?'{{ $mark }}{{ $f.own }}'].orValue('').matches('^([0-9]{1,9}|unset|none)( |$)') &&
-        variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0] != string({{ $v }}[0]) &&
+        (variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0] != string({{ $v }}[0]){{ if eq $name "floor" }} || variables.uncovered{{ end }}) &&
         {{- if eq $name "floor" }}
-        [variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0]].all(own, own in ['unset', 'none'] || {{ $v }}[0] > int(own) || {{ $v }}[1] == {{ $v }}[0]) &&
+        [variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0]].all(own, own in ['unset', 'none'] || {{ $v }}[0] >= int(own) || {{ $v }}[1] == {{ $v }}[0]) &&
         {{- else if eq $name "target" }}
         [variables.before['{{ $mark }}{{ $f.own }}'].split(' ')[0]].all(own, own in ['unset', 'none'] || {{ $v }}[1] >= int(own)) &&
         {{- end }}
@@ -86,7 +94,7 @@ spec:
     - name: {{ $name }}Value
       expression: >-
         {{- if eq $name "floor" }}
-        [[{{ $v }}[0], variables.most].min(), {{ $v }}Sent ? {{ $v }}[1] : -1].max()
+        [[{{ $v }}[0], variables.most, variables.uncovered ? variables.event : {{ $v }}[0]].min(), {{ $v }}Sent ? {{ $v }}[1] : -1].max()
         {{- else if eq $name "target" }}
         {{ $v }}.max()
         {{- else }}

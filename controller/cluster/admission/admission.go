@@ -52,8 +52,10 @@ func keep(old, o *unstructured.Unstructured, manager string, now time.Time) (war
 	for _, f := range loan.Fields {
 		was, sent := f.Live(old), f.Live(o)
 		own, readable := loan.Parse(before[f.OwnMark()])
+		event, hasEvent := loan.Parse(before[cluster.AnnotationEventFloor])
+		uncovered := hasEvent && f == loan.Floor && own == was && sent < min(was, event) // the user's minimum has held the event's pods
 		switch {
-		case !readable, was < 0, own == was, before[f.Mark()] != was.String(): // not borrowed
+		case !readable, was < 0, own == was && !uncovered, before[f.Mark()] != was.String(): // not borrowed
 			continue
 		case marks[f.Mark()] != before[f.Mark()], marks[f.OwnMark()] != before[f.OwnMark()]: // a backup has its own record
 			continue
@@ -67,6 +69,9 @@ func keep(old, o *unstructured.Unstructured, manager string, now time.Time) (war
 		value := was
 		if f == loan.Floor {
 			value = min(was, loan.Most(o))
+		}
+		if uncovered {
+			value = min(value, event)
 		}
 		switch {
 		case sent != was, inAppliedManifest(o, manager, f, sent):

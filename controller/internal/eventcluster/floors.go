@@ -86,6 +86,8 @@ func (s *snapshot) refusal(r bind.Scheduled, asked int32) string {
 	marks := a.Object.GetAnnotations()
 	var status apierrors.APIStatus
 	switch has, writer := minReplicas(a), marks[cluster.AnnotationInstallation]; {
+	case asked <= min(has, a.Bounds().Min): // the user's own minimum is enough, whatever becomes of the record
+		return ""
 	case errors.As(r.Err, &status):
 		return fmt.Sprintf("The API server refuses to change %s: %s", a, status.Status().Message)
 	case r.Err != nil:
