@@ -167,6 +167,10 @@ func limit(spec *schemas.EventSpec, w *Workload, x, last *schemas.EventWorkload)
 		x.Obstacles = append(x.Obstacles, *barred)
 		x.Floor = min(x.Floor, last.Floor)
 		return
+	case w.Disputed:
+		x.Obstacles = append(x.Obstacles, *barred)
+		x.Floor = 0
+		return
 	case w.Fixed:
 		limitFixed(w, x, last)
 		return

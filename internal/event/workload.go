@@ -26,6 +26,8 @@ type Workload struct {
 	Fixed       bool
 	MinReplicas int32
 	Raised      floor.Event
+	// Disputed means that it has several autoscalers. None of them can hold a floor, so it is also Fixed and Barred.
+	Disputed bool
 	// RaiseMax returns the command that raises its maxReplicas to a number.
 	RaiseMax func(int32) string
 

@@ -60,6 +60,7 @@ func (s *snapshot) workload(w *workloads.Workload) event.Workload {
 		out.Unchecked = "the quotas of some workloads, which cannot be read or counted"
 	}
 	out.Barred, out.Uncertain = s.barred(w)
+	out.Disputed = out.Fixed && out.Barred != nil && len(w.Owner.Users) > 1
 	out.Pending, out.PendingSince = pending(w)
 	return out
 }

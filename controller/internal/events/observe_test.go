@@ -151,6 +151,17 @@ func TestAWorkloadWithFixedReplicasKeepsItsPods(t *testing.T) {
 	}
 }
 
+func TestAWorkloadWithTwoAutoscalersIsNotHeld(t *testing.T) {
+	parts := strings.Split(workload("web", "mode: Auto", ""), "---\n")
+	w := newWorld(t, append(parts, strings.Replace(parts[1], "name: web", "name: second", 1))...)
+	w.pods(0, 4, ready)
+	w.create("outage", "duration: 1h, keep: true")
+	w.at(0)
+	if s := w.status("outage"); s.Total.Held != 0 || !slices.Equal(obstacles(s), []string{"web NotScalable: "}) {
+		t.Errorf("a hold holds %d workloads, with the obstacles %q", s.Total.Held, obstacles(s))
+	}
+}
+
 func TestTheRampOfAnOrderedStatefulSetBeginsEarlier(t *testing.T) {
 	w := newWorld(t, strings.ReplaceAll(workload("web", auto+", leadTime: 2m", ""), "Deployment", "StatefulSet"))
 	spec := schemas.EventSpec{Start: "2026-11-27T15:00:00Z", Duration: schemas.Duration(time.Hour), Replicas: 24}
