@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/api/access"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/workflows"
 )
@@ -33,12 +34,12 @@ func (s *Server) health(ctx context.Context, r *roster) health {
 	h := health{problems: []string{}, notes: []string{}}
 	s.checkParts(ctx, &h)
 	if len(r.facts) == 0 {
-		h.notes = append(h.notes, "No workload was found. A workload appears once it has an HPA or a KEDA ScaledObject in a watched namespace.")
+		s.checkWithoutWorkloads(ctx, &h)
 	} else {
 		s.checkData(ctx, r, &h)
 	}
 	if paused := s.paused(); paused != nil && *paused {
-		h.notes = append(h.notes, "All workloads are paused, so none gets a floor until you run selfscale resume --all.")
+		s.checkPause(ctx, &h)
 	}
 	for i := range r.known.components {
 		if r.known.components[i].Withheld != "" {
@@ -47,6 +48,30 @@ func (s *Server) health(ctx context.Context, r *roster) health {
 		}
 	}
 	return h
+}
+
+// checkWithoutWorkloads checks an installation that has no usage to expect.
+func (s *Server) checkWithoutWorkloads(ctx context.Context, h *health) {
+	h.notes = append(h.notes, "No workload was found. A workload appears once it has an HPA or a KEDA ScaledObject in a watched namespace.")
+	if failure := s.failedReading(ctx); failure != "" {
+		h.problem("%s", failure)
+	}
+}
+
+// checkPause checks that a pause of the installation has reached the autoscalers.
+func (s *Server) checkPause(ctx context.Context, h *health) {
+	h.notes = append(h.notes, "All workloads are paused until you run selfscale resume --all.")
+	lister, ok := s.config.Services.(OverrideLister)
+	if !ok {
+		return
+	}
+	switch left, err := overridesInScope(ctx, lister); {
+	case err != nil:
+		h.problem("It is unknown whether the pause has restored the autoscalers, because they cannot be read. %s", s.detail(ctx, err.Error()))
+	case len(left.Items) > 0:
+		h.problem("The pause has not yet restored %s, such as %s in %s. If that lasts, check the controller, or run selfscale release --all.",
+			sizing.Count(int32(len(left.Items)), "autoscaler"), left.Items[0].Autoscaler, left.Items[0].Namespace)
+	}
 }
 
 // checkParts checks the store, the cluster and the control loop.
@@ -89,7 +114,7 @@ func (s *Server) checkData(ctx context.Context, r *roster, h *health) {
 	case now.Sub(state.Samples) > limit:
 		h.problem("No usage has been measured since %s. %s", minuteOf(state.Samples), cmp.Or(failure, "selfscale doctor checks the controller, the metrics API and Prometheus."))
 	case !state.Forecast.IsZero() && now.Sub(state.Forecast) > limit:
-		h.problem("No floors have been computed since %s, so they have expired. %s", minuteOf(state.Forecast), cmp.Or(failure, "selfscale doctor checks the controller and its schedules."))
+		h.problem("No floors have been computed since %s, which is longer than a floor lasts. %s", minuteOf(state.Forecast), cmp.Or(failure, "selfscale doctor checks the controller and its schedules."))
 	case failure != "":
 		h.problem("%s", failure)
 	case state.Forecast.IsZero():

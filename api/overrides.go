@@ -27,16 +27,22 @@ func (s *Server) addOverrides(api huma.API) {
 	read := route{verb: access.Get, resource: "components", filtered: true}
 	huma.Register(api, s.operation(http.MethodGet, "/v1/overrides", "list-overrides", "The autoscalers that do not have their original settings now", read),
 		func(ctx context.Context, _ *struct{}) (*overridesOutput, error) {
-			all, err := lister.Overrides(ctx)
+			all, err := overridesInScope(ctx, lister)
 			if err != nil {
 				return nil, fail(ctx, err)
 			}
-			if scope := scopeOf(ctx); scope != nil {
-				all.Items = slices.DeleteFunc(slices.Clone(all.Items), func(o wire.Override) bool { return !scope.Has(o.Namespace) })
-				foreign := func(namespace string) bool { return !scope.Has(namespace) }
-				all.Unread = slices.DeleteFunc(slices.Clone(all.Unread), foreign)
-				all.Unlisted = slices.DeleteFunc(slices.Clone(all.Unlisted), foreign)
-			}
 			return &overridesOutput{all}, nil
 		})
+}
+
+// overridesInScope reads the autoscalers, and returns what the caller may see of them.
+func overridesInScope(ctx context.Context, lister OverrideLister) (wire.Overrides, error) {
+	all, err := lister.Overrides(ctx)
+	if scope := scopeOf(ctx); scope != nil {
+		all.Items = slices.DeleteFunc(slices.Clone(all.Items), func(o wire.Override) bool { return !scope.Has(o.Namespace) })
+		foreign := func(namespace string) bool { return !scope.Has(namespace) }
+		all.Unread = slices.DeleteFunc(slices.Clone(all.Unread), foreign)
+		all.Unlisted = slices.DeleteFunc(slices.Clone(all.Unlisted), foreign)
+	}
+	return all, err
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/self-scaling/self-scaling/api/wire"
+	"github.com/self-scaling/self-scaling/internal/sizing"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -126,9 +127,4 @@ func (r *roster) opportunities(chosen []int32, offPeak []wire.OffPeakSaving) []w
 	return slices.DeleteFunc([]wire.Opportunity{advised, ready, lowered}, func(o wire.Opportunity) bool { return o.Workloads == 0 })
 }
 
-func workloads(n int) string {
-	if n == 1 {
-		return "1 workload"
-	}
-	return fmt.Sprintf("%d workloads", n)
-}
+func workloads(n int) string { return sizing.Count(int32(n), "workload") }

@@ -111,3 +111,32 @@ func TestATeamLearnsOfAFailureWithoutItsText(t *testing.T) {
 		}
 	}
 }
+
+// pausedServices is paused, and its autoscalers still have their floors.
+type pausedServices struct{ pausableServices }
+
+func (pausedServices) AllPaused() bool { return true }
+
+func TestAPauseThatHasNotReachedTheAutoscalersIsAProblem(t *testing.T) {
+	ids := []schemas.ComponentID{{Namespace: "a-secret", Service: "shop", Component: "web"}, apitest.Shop("web")}
+	w := apitest.New(t, ids, func(c *api.Config) {
+		c.Access = access.NewCache(roleBindings{}, c.Clock)
+		c.Services = pausedServices{pausableServices{c.Services.(*apitest.Services)}}
+	})
+	w.Fill(t, ids, 2, 1)
+	for user, want := range map[string]string{"admin": "2 autoscalers, such as HorizontalPodAutoscaler/web in a-secret", "team": "1 autoscaler, such as HorizontalPodAutoscaler/web in prod"} {
+		got := do(t, w, call{method: "GET", path: "/v1/summary"}.with(user))
+		if !strings.Contains(got.body, `"healthy":false`) || !strings.Contains(got.body, "The pause has not yet restored "+want) {
+			t.Errorf("%s gets %s", user, got.body)
+		}
+	}
+}
+
+func TestAMissingMetricsAPIIsAProblemBeforeTheFirstWorkload(t *testing.T) {
+	w := apitest.New(t, nil, func(c *api.Config) {
+		c.Measuring = func() error { return schemas.Errorf(schemas.CodeInvalidConfig, "metrics.k8s.io does not answer") }
+	})
+	if s := read[wire.Summary](t, w, "/v1/summary"); s.Healthy || !strings.Contains(strings.Join(s.Problems, " "), "metrics.k8s.io does not answer") {
+		t.Errorf("it is healthy: %t, with the problems %q", s.Healthy, s.Problems)
+	}
+}
