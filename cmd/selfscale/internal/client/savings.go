@@ -85,9 +85,10 @@ func (s *savings) keep(components []wire.Component) {
 }
 
 func (s *savings) tell(c cli.Console, form string) error {
-	t := cli.NewTable(slices.Concat([]cli.Column{cli.Left("GROUP"), cli.Left("MODE")}, savingsColumns(s.Prices), []cli.Column{cli.Right("DAYS")})...)
+	withSLO := s.Auto.SLO != nil || s.Shadow.SLO != nil
+	t := cli.NewTable(slices.Concat([]cli.Column{cli.Left("GROUP"), cli.Left("MODE")}, savingsColumns(s.Prices, withSLO), []cli.Column{cli.Right("DAYS")})...)
 	row := func(name string, mode schemas.Mode, sum wire.SavingsSum) {
-		t.Row(slices.Concat([]string{name, string(mode)}, savingsCells(sum, s.Prices), []string{strconv.Itoa(sum.KnownDays)})...)
+		t.Row(slices.Concat([]string{name, string(mode)}, savingsCells(sum, s.Prices, withSLO), []string{strconv.Itoa(sum.KnownDays)})...)
 	}
 	for _, x := range s.Items {
 		row(service{x.Namespace, x.Service}.String(), x.Mode, x.SavingsSum)
@@ -140,22 +141,31 @@ func tellOffPeak(c cli.Console, form string, list []wire.OffPeakSaving, prices *
 }
 
 // savingsColumns are the columns that [savingsCells] fills.
-func savingsColumns(prices *wire.Prices) []cli.Column {
-	columns := slices.Concat(cli.Pair("BAD MINUTES", cli.Right("ALONE"), cli.Right("WITH")), cli.Pair("REPLICA-HOURS", cli.Right("ALONE"), cli.Right("WITH")))
+func savingsColumns(prices *wire.Prices, withSLO bool) []cli.Column {
+	columns := cli.Pair("BAD MINUTES", cli.Right("ALONE"), cli.Right("WITH"))
+	if withSLO {
+		columns = append(columns, cli.Right("SLO\nMISSED"))
+	}
+	columns = append(columns, cli.Pair("REPLICA-HOURS", cli.Right("ALONE"), cli.Right("WITH"))...)
 	if prices != nil {
 		columns = append(columns, cli.Right(strings.TrimSpace("SAVED "+prices.Currency)))
 	}
 	return columns
 }
 
-func savingsCells(sum wire.SavingsSum, prices *wire.Prices) (cells []string) {
-	for _, x := range []*wire.Comparison{sum.BadMinutes, sum.ReplicaHours} {
-		if x == nil {
-			cells = append(cells, "-", "-")
-		} else {
-			cells = append(cells, hours(x.Alone), hours(x.With))
-		}
+func comparisonCells(x *wire.Comparison) []string {
+	if x == nil {
+		return []string{"-", "-"}
 	}
+	return []string{hours(x.Alone), hours(x.With)}
+}
+
+func savingsCells(sum wire.SavingsSum, prices *wire.Prices, withSLO bool) []string {
+	cells := comparisonCells(sum.BadMinutes)
+	if withSLO {
+		cells = append(cells, missedMinutes(*cmp.Or(sum.SLO, &wire.SLOMinutes{})))
+	}
+	cells = append(cells, comparisonCells(sum.ReplicaHours)...)
 	switch {
 	case prices == nil:
 		return cells
@@ -189,9 +199,11 @@ func savedInWords(mode schemas.Mode, sum wire.SavingsSum, prices *wire.Prices) s
 }
 
 func fewerOrMore(x *wire.Comparison, things string) string {
-	saved := cmp.Or(x, &wire.Comparison{}).Saved
-	if saved < 0 {
-		return hours(-saved) + " more " + things
+	switch {
+	case x == nil:
+		return "an unknown number of fewer or more " + things
+	case x.Saved < 0:
+		return hours(-x.Saved) + " more " + things
 	}
-	return hours(saved) + " fewer " + things
+	return hours(x.Saved) + " fewer " + things
 }

@@ -153,11 +153,12 @@ func (t *statusText) attention() {
 }
 
 func (t *statusText) namespaces() error {
+	withSLO := t.Total.Savings.SLO != nil
 	table := cli.NewTable(slices.Concat(
-		[]cli.Column{cli.Left("NAMESPACE"), cli.Right("WORKLOADS"), cli.Right("AUTO"), cli.Right("ATTENTION")}, savingsColumns(t.Prices))...)
+		[]cli.Column{cli.Left("NAMESPACE"), cli.Right("WORKLOADS"), cli.Right("AUTO"), cli.Right("ATTENTION")}, savingsColumns(t.Prices, withSLO))...)
 	row := func(name string, x wire.NamespaceSummary) {
 		counts := []string{name, strconv.Itoa(x.Workloads), strconv.Itoa(x.Auto), strconv.Itoa(x.Attention)}
-		table.Row(append(counts, savingsCells(x.Savings, t.Prices)...)...)
+		table.Row(append(counts, savingsCells(x.Savings, t.Prices, withSLO)...)...)
 	}
 	shown, others := t.shown(len(t.Namespaces), screenNamespaces)
 	for _, x := range t.Namespaces[:shown] {

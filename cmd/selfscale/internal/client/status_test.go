@@ -15,6 +15,7 @@ import (
 func largeStatus() *status {
 	now := time.Date(2026, 3, 9, 12, 0, 0, 0, time.UTC)
 	saved := wire.SavingsSum{
+		SLO:       &wire.SLOMinutes{Known: 40000, Missed: 77},
 		KnownDays: 30, BadMinutes: &wire.Comparison{With: 200, Alone: 900, Saved: 700},
 		ReplicaHours: &wire.Comparison{With: 95000, Alone: 100000, Saved: 5000}, Cost: &wire.Comparison{With: 950, Alone: 1000, Saved: 50},
 	}
@@ -47,7 +48,7 @@ func TestTheStatusOfAThousandWorkloadsFitsOneScreen(t *testing.T) {
 			t.Fatalf("there are %d lines, and one is %q", len(lines), line)
 		}
 	}
-	for _, want := range []string{"No problem was found.", "50 workloads", "45 more", "a saving of 2500.00 EUR", "holds 181 of 334 workloads; 153 will lack pods", "8 more events", "--promotion"} {
+	for _, want := range []string{"No problem was found.", "50 workloads", "45 more", "900 200 77 100000", "a saving of 2500.00 EUR", "holds 181 of 334 workloads; 153 will lack pods", "8 more events", "--promotion"} {
 		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("it lacks %q", want)
 		}
@@ -72,5 +73,20 @@ func TestSavingsOfASelectionAddUpItsGroups(t *testing.T) {
 	s.keep([]wire.Component{{ID: wire.ComponentID{Namespace: "prod", Service: "bank"}}, {ID: wire.ComponentID{Namespace: "prod", Service: "shop"}}})
 	if got := savedInWords(schemas.Auto, s.Auto, &wire.Prices{Currency: "EUR"}); len(s.Items) != 3 || s.Shadow.Cost.Saved != 7 || !strings.HasSuffix(got, "an extra cost of 299.00 EUR.") {
 		t.Errorf("%d groups are left, with the total: %s", len(s.Items), got)
+	}
+}
+
+func TestSavingsShowMissedMinutesBesideBadOnesAndCallNothingUnknownZero(t *testing.T) {
+	watched := wire.SavingsSum{KnownDays: 1, BadMinutes: &wire.Comparison{With: 2, Alone: 9, Saved: 7}, SLO: &wire.SLOMinutes{Known: 1440, Missed: 5}}
+	s := savings{Auto: watched}
+	s.Items = []wire.SavingsItem{{Service: "bank", Mode: schemas.Auto, SavingsSum: watched}, {Service: "mail", Mode: schemas.Auto, SavingsSum: wire.SavingsSum{KnownDays: 1}}}
+	var out strings.Builder
+	if err := s.tell(cli.Console{Out: &out}, ""); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"bank Auto 9 2 5 - - 1", "mail Auto - - unknown - - 1", "an unknown number of fewer or more replica-hours"} {
+		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+			t.Errorf("it lacks %q:\n%s", want, &out)
+		}
 	}
 }
