@@ -162,6 +162,12 @@ func floorsEnded(before, after []Component) bool {
 	return false
 }
 
+// notify tells people of a change of one component.
+func (c *Controller) notify(id schemas.ComponentID, warning bool, reason, message string) {
+	c.config.Notify(Notice{id.Namespace, id.Service, warning, reason, id.Component + ": " + message})
+	c.config.Logger.Info("component changed", "component", id.String(), "reason", reason)
+}
+
 // tell notifies of components whose state has changed since the last turn.
 func (c *Controller) tell(before, after map[schemas.ComponentID]State) {
 	for id, s := range after {
@@ -170,8 +176,7 @@ func (c *Controller) tell(before, after map[schemas.ComponentID]State) {
 			continue
 		}
 		say := func(warning bool, reason, format string, args ...any) {
-			c.config.Notify(Notice{id.Namespace, id.Service, warning, reason, id.Component + ": " + fmt.Sprintf(format, args...)})
-			c.config.Logger.Info("component changed", "component", id.String(), "reason", reason)
+			c.notify(id, warning, reason, fmt.Sprintf(format, args...))
 		}
 		switch {
 		case s.Conflict != "" && old.Conflict == "":

@@ -57,25 +57,20 @@ func (c *Controller) tellTarget(before, d *schemas.Decision) {
 	if before == nil || d == nil || !d.Time.After(before.Time) {
 		return
 	}
-	say := func(warning bool, reason, message string) {
-		id := d.Component
-		c.config.Notify(Notice{id.Namespace, id.Service, warning, reason, id.Component + ": " + message})
-		c.config.Logger.Info("component changed", "component", id.String(), "reason", reason)
-	}
 	switch x, old := lastWithdrawal(d), lastWithdrawal(before); {
 	case x.Refuted && !old.Refuted:
-		say(false, "TargetNotAtFault", x.Message)
+		c.notify(d.Component, false, "TargetNotAtFault", x.Message)
 	case x.At.After(before.Time):
-		say(true, "TargetWithdrawn", x.Message)
+		c.notify(d.Component, true, "TargetWithdrawn", x.Message)
 	case d.Applied && d.Policy.TunedTarget > max(d.Policy.CPUUtilization, writtenTarget(before)):
 		message := fmt.Sprintf("raised the CPU target to %.0f %%, where yours is %.0f %%. %s", 100*d.Policy.TunedTarget, 100*d.Policy.CPUUtilization, d.Replay)
 		if d.SLO != nil {
 			message += " " + d.SLO.Message
 		}
-		say(false, "TargetRaised", message)
+		c.notify(d.Component, false, "TargetRaised", message)
 	}
 	if d.SLO != nil && d.SLO.Warning != "" && (before.SLO == nil || before.SLO.Warning == "") {
-		say(true, "SLOWarning", d.SLO.Warning)
+		c.notify(d.Component, true, "SLOWarning", d.SLO.Warning)
 	}
 }
 
