@@ -52,7 +52,11 @@ func TestClosedLoopUnderOneCeiling(t *testing.T) {
 	x := trial{days: 8, installed: installedAt}
 	over, limited, live, moved, highest := 0, 0, 0, 0, 0.
 	before := map[schemas.ComponentID]int32{}
+	lastDay := map[bool]map[schemas.ComponentID][]replay.Minute{} // by whether it is that of the twins
 	x.change = func(c *sim.Cluster, minute int) {
+		if minute == weekLong {
+			lastDay[c == x.twins] = minutesOf(c)
+		}
 		if c == x.twins || x.quick == nil {
 			return
 		}
@@ -112,9 +116,32 @@ func TestClosedLoopUnderOneCeiling(t *testing.T) {
 			worse++
 			harm = max(harm, more)
 			tell("%s has %d bad minutes under the ceiling, %d without it, and %d under its HPA alone", id, cut.UnderProvisionedMinutes, whole.UnderProvisionedMinutes, twin.UnderProvisionedMinutes)
+			tellAddedMinutes(t, lastDay[false][id], lastDay[true][id])
 		}
 	}
 	t.Logf("FIGURE under the ceiling, %d mixtures have more bad minutes than under their HPA alone, and the worst has %+d", worse, harm)
 	t.Logf("FIGURE bad minutes of a day: %d under the HPAs alone, %d without a ceiling (%+.1f %% replica-hours, a peak of %g added cores), and %d under half of that peak (%+.1f %%)",
 		alone.UnderProvisionedMinutes, without.UnderProvisionedMinutes, above(without, alone), peak, under.UnderProvisionedMinutes, above(under, alone))
+}
+
+// minutesOf returns the minutes of each workload from now on. They grow as the cluster runs.
+func minutesOf(c *sim.Cluster) map[schemas.ComponentID][]replay.Minute {
+	out := map[schemas.ComponentID][]replay.Minute{}
+	c.Observe(func(m *sim.Minute) { out[m.Component] = append(out[m.Component], m.Minute) })
+	return out
+}
+
+// tellAddedMinutes logs the pods of the half hour up to each run of bad minutes that the twin does not have.
+func tellAddedMinutes(t *testing.T, with, alone []replay.Minute) {
+	added := func(i int) bool { return i >= 0 && with[i].UnderProvisioned && !alone[i].UnderProvisioned }
+	for i := range with {
+		if !added(i) || added(i-1) {
+			continue
+		}
+		var pods []string
+		for k := i - min(i, 30)/5*5; k <= i; k += 5 {
+			pods = append(pods, fmt.Sprintf("%d/%d/%d", with[k].MinReplicas, with[k].Ready, alone[k].Ready))
+		}
+		t.Logf("  at %s; each five minutes before, the floor, the Ready pods and those of the twin: %s", with[i].Start.Format("15:04"), strings.Join(pods, " "))
+	}
 }
