@@ -7,7 +7,7 @@
 //
 //   - During an outage or a bad release, pods miss at any usage. Such periods are left out.
 //   - Behind a slow database, misses follow the total load. A minute is therefore only compared with those that
-//     had at least its total load, spread over more pods.
+//     had at least its total load, spread over more pods. What those use without load is no part of it.
 //   - Misses at random hit both sides of that comparison alike.
 //   - Minutes of one hour are not independent, so that evidence is counted in hours.
 package slo
@@ -48,6 +48,7 @@ type point struct {
 	minute int
 	usage  float64 // of one pod, in percent of its request
 	load   float64 // the cores of the work
+	pods   float64
 	missed bool
 }
 
@@ -60,13 +61,18 @@ func Measure(h *History, before *schemas.Evidence) *schemas.Evidence {
 		before = &schemas.Evidence{}
 	}
 	all := h.points()
+	idle := h.hiddenIdle(all)
+	for i := range all {
+		all[i].load -= idle * all[i].pods
+	}
 	e := &schemas.Evidence{SLO: h.SLO, Request: h.Request, Since: before.Since, Minutes: len(all), Missed: countMissed(all)}
 	cool := usualUsage(all)
-	e.Load = overload(all, cool)
-	fair := keep(withoutOutages(all, cool), func(p point) bool { return below(p.load, e.Load) })
+	tooMuch := overload(all, cool)
+	e.Load = withHiddenIdle(tooMuch, idle, all)
+	fair := keep(withoutOutages(all, cool), func(p point) bool { return below(p.load, tooMuch) })
 	e.Background = missedShare(keep(fair, func(p point) bool { return p.usage <= cool }))
 	h.measureCapacity(e, before, fair)
-	e.Usual = usualMisses(keep(all, func(p point) bool { return below(p.load, e.Load) && p.usage <= float64(e.Held) }))
+	e.Usual = usualMisses(keep(all, func(p point) bool { return below(p.load, tooMuch) && p.usage <= float64(e.Held) }))
 	e.Proven = h.proven(fair, e.Held)
 	e.Bins = bins(all, fair, cmp.Or(e.Capacity, e.Held))
 	return e
@@ -99,7 +105,7 @@ func (h *History) lagged(lag int) []point {
 	for i := range min(len(h.CPU), len(h.Ready), len(h.Missed)-lag) {
 		cpu, ready, missed := h.CPU[i], h.Ready[i], h.Missed[i+lag]
 		if ready > 0 && cpu >= 0 && missed >= 0 && h.Request > 0 {
-			out = append(out, point{i, 100 * cpu / ready / h.Request, cpu - h.Idle*ready, missed > 0})
+			out = append(out, point{i, 100 * cpu / ready / h.Request, cpu - h.Idle*ready, ready, missed > 0})
 		}
 	}
 	return out

@@ -95,6 +95,36 @@ func TestMissesThatNoPodPreventsShowNoCapacity(t *testing.T) {
 	}
 }
 
+// underAHighMinimum returns a week of at least 25 pods, each of which uses some idle cores that the history does not
+// name. Now and then, there are twice as many for a while.
+func underAHighMinimum(seed uint64, idle float64, misses cause) *slo.History {
+	h := history(seed, 7, .7)
+	for m, cores := range h.CPU {
+		load := cores / 2
+		h.Ready[m] = 25
+		if m%200 < 10 {
+			h.Ready[m] = 50
+		}
+		h.CPU[m] = load + idle*h.Ready[m]
+		if misses(m, h.CPU[m]/h.Ready[m], load) {
+			h.Missed[m] = 1
+		}
+	}
+	return h
+}
+
+func TestIdlePodsAreNoEvidenceThatMorePodsHelp(t *testing.T) {
+	for seed, idle := range []float64{.1, .25} {
+		database := func(_ int, _, load float64) bool { return load > 8 }
+		if e := slo.Measure(underAHighMinimum(uint64(seed), idle, database), nil); e.Capacity != 0 || math.Abs(e.Load-8-25*idle) > 1 {
+			t.Errorf("with idle cores of %g, a slow database gives the capacity %d and the load %g", idle, e.Capacity, e.Load)
+		}
+		if e := slo.Measure(underAHighMinimum(uint64(seed), idle, above(idle+.32)), nil); math.Abs(float64(e.Capacity)-100*idle-32) > 3 {
+			t.Errorf("with idle cores of %g, pods that serve %g have the capacity %d", idle, idle+.32, e.Capacity)
+		}
+	}
+}
+
 func TestAQueryMayLookBack(t *testing.T) {
 	h := history(1, 7, .7, above(.9))
 	late := make([]float64, len(h.Missed))
