@@ -3,6 +3,7 @@
 package serve
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math"
@@ -21,8 +22,9 @@ import (
 
 var (
 	mixtures = flag.Int("mixtures", 4, "number of seeded mixtures of pods, autoscalers and series")
-	only     = flag.String("seeds", "", "seeds of the mixtures to run instead, such as 7,16")
+	only     = flag.String("seeds", "", "seeds of the mixtures to run instead, such as 7,16,100-199")
 	plain    = flag.Bool("plain", false, "run the mixtures without rollouts, long warm-ups and weekends")
+	budget   = flag.Int("budget", 0, "give the mixtures this budget in `percent`, instead of the default one")
 )
 
 func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
@@ -77,9 +79,7 @@ func lively(seed int, w *sim.Workload) (period, string) {
 func TestClosedLoopWithMixtures(t *testing.T) {
 	var seeds []int
 	for text := range strings.FieldsFuncSeq(*only, func(r rune) bool { return r == ',' }) {
-		seed, err := strconv.Atoi(text)
-		check(t, err)
-		seeds = append(seeds, seed)
+		seeds = append(seeds, seedRange(t, text)...)
 	}
 	for seed := 0; *only == "" && seed < *mixtures; seed++ {
 		seeds = append(seeds, seed)
@@ -88,6 +88,22 @@ func TestClosedLoopWithMixtures(t *testing.T) {
 		t.Fatalf("-seeds %q names no seed", *only)
 	}
 	tryMixtures(t, seeds, !*plain)
+}
+
+// seedRange returns the seeds of a text such as 7 or 100-199.
+func seedRange(t *testing.T, text string) (seeds []int) {
+	from, to, _ := strings.Cut(text, "-")
+	first, err := strconv.Atoi(from)
+	check(t, err)
+	last, err := strconv.Atoi(cmp.Or(to, from))
+	check(t, err)
+	if last < first {
+		t.Fatalf("-seeds %q names no seed", text)
+	}
+	for seed := first; seed <= last; seed++ {
+		seeds = append(seeds, seed)
+	}
+	return seeds
 }
 
 func TestClosedLoopWithMixturesThatHaveFailed(t *testing.T) {
@@ -129,6 +145,9 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 	if lowest := int32(*offPeak); lowest > 0 {
 		x.settings.OffPeakMinReplicas = &lowest
 	}
+	if percent := int32(*budget); percent > 0 {
+		x.settings.Budget = &percent
+	}
 	x.run(t, all)
 	if *withSLO {
 		with, alone, worst := x.judgeMisses(t, all)
@@ -157,5 +176,6 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 		tell("%s %s: %d bad minutes, alone %d (reported %d, match %d %%); %+.1f %%, reported %s%+.1f %%; %s", verdict, w.Component, with, alone, report.Today.UnderProvisionedMinutes, 100*report.Match.Near/report.Match.Compared, cost, atLeast, said, described[i])
 		harm, dearest, sum, sumAlone = max(harm, with-alone), max(dearest, cost), sum+with, sumAlone+alone
 	}
-	t.Logf("FIGURE %d mixtures: %d bad minutes, alone %d; the worst has %+d; the dearest costs %+.1f %%, and without capped usage none is over %+.1f points from its report", len(all), sum, sumAlone, harm, dearest, dearer)
+	t.Logf("FIGURE %d mixtures from seed %d on, with -with-slo=%t -off-peak-min=%d -budget=%d: %d bad minutes, alone %d; the worst has %+d; the dearest costs %+.1f %%, and without capped usage none is over %+.1f points from its report",
+		len(all), seeds[0], *withSLO, *offPeak, *budget, sum, sumAlone, harm, dearest, dearer)
 }
