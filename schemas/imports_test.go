@@ -169,12 +169,12 @@ var heavy = map[string][]string{
 // linked says which binaries may link a library, however deep the import lies.
 var linked = map[string][]string{
 	"gorgonia.org/gorgonia/": {"cmd/trainer", "cmd/selfscale"},
-	"github.com/minio/":      {"cmd/review", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale", "cmd/selfscale/demo"},
-	"k8s.io/client-go/":      {"cmd/collector", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale", "cmd/selfscale/demo"},
+	"github.com/minio/":      {"cmd/review", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale"},
+	"k8s.io/client-go/":      {"cmd/collector", "cmd/inference", "cmd/controller", "cmd/api", "cmd/selfscale"},
 	// The types of everything, see controller/cluster/clientset: not for the steps and the command line.
 	"k8s.io/client-go/kubernetes/": {"cmd/controller", "cmd/api"},
 	"github.com/argoproj/":         {"cmd/controller", "cmd/api"},
-	"gonum.org/v1/plot/":           {"cmd/selfscale", "cmd/selfscale/demo"},
+	"gonum.org/v1/plot/":           {"cmd/selfscale"},
 	// Who starts runs, and the steps, which belong to the trace of their run.
 	"go.opentelemetry.io/otel/exporters/": {"cmd/api", "cmd/selfscale", "cmd/controller", "cmd/collector", "cmd/dataset", "cmd/trainer", "cmd/inference", "cmd/review"},
 }
@@ -192,6 +192,26 @@ type pkg struct {
 func TestImportsPointOneWay(t *testing.T) {
 	for _, v := range violations(list(t)) {
 		t.Error(v)
+	}
+}
+
+// The demo is the first command of a newcomer, who waits until all of it is downloaded and compiled.
+func TestImportsOfTheDemoAreLight(t *testing.T) {
+	slow := []string{
+		"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/kube-openapi/...",
+		"github.com/aws/...", "github.com/minio/...", "github.com/prometheus/...", "github.com/danielgtaylor/huma/...",
+		"go.opentelemetry.io/...", "gonum.org/v1/plot/...", "google.golang.org/...", "gorgonia.org/...",
+		module + "/api", module + "/controller/...", module + "/cmd/selfscale/internal/cli",
+	}
+	pkgs := list(t)
+	i := slices.IndexFunc(pkgs, func(p pkg) bool { return p.ImportPath == module+"/cmd/selfscale/demo" })
+	if i < 0 {
+		t.Fatal("go list has not found cmd/selfscale/demo")
+	}
+	for _, path := range pkgs[i].Deps {
+		if matchesAny(slow, path) {
+			t.Errorf("the demo must not compile %s, which it does not use", path)
+		}
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/backtest"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/client"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/offline"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/report"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/serve"
@@ -42,7 +43,7 @@ const reportBytes = 448 << 20
 func commands() cli.Commands {
 	version := command.Version(version)
 	return cli.Commands{
-		Demo: report.Demo,
+		Demo: comparison.Demo,
 		Report: func(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
 			memory.Within(ctx, reportBytes)
 			memory.Ample()

@@ -6,22 +6,15 @@ package cli
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-	"k8s.io/utils/clock"
 
 	"github.com/self-scaling/self-scaling/cmd/internal/command"
-	"github.com/self-scaling/self-scaling/schemas"
-	"github.com/self-scaling/self-scaling/workflows"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/terminal"
 )
 
 // Commands holds the function of each command.
@@ -63,17 +56,6 @@ type Commands struct {
 	Names func(ctx context.Context, o NamesOptions) ([]string, error)
 }
 
-// Func is the function of a command. Its options are valid. It returns when ctx ends.
-type Func[Options any] func(ctx context.Context, o Options, c Console) error
-
-// Console holds the streams of a command.
-type Console struct {
-	Out      io.Writer // results
-	Log      io.Writer // messages during a command
-	Progress *Progress // the current stage
-	Width    int       // columns of Out, or 0 if nobody knows
-}
-
 // PluginName is the name that the program needs as the plugin `kubectl selfscale`.
 const PluginName = "kubectl-selfscale"
 
@@ -82,63 +64,19 @@ func isPlugin(cmd *cobra.Command) bool {
 	return cmd.Root().Annotations[cobra.CommandDisplayNameAnnotation] != ""
 }
 
-// exitInterrupted is the exit code of interrupted programs in a shell.
-const exitInterrupted = 130
-
-// Main runs the command in args and returns its exit code: 0, 65 for invalid data, 75 for
-// a temporary failure, 78 for a wrong flag or configuration, 70 for a bug, 130 after an
-// interruption.
+// Main runs the command in args and returns its exit code, see [terminal.Main].
 func Main(do Commands, version string, args []string, stdout, stderr io.Writer) int {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	f, isFile := stderr.(*os.File)
-	reporter := NewProgress(stderr, isFile && isTerminal(f), clock.RealClock{})
-	root := newRoot(&do, version, Console{Out: stdout, Log: stderr, Progress: reporter, Width: widthOf(stdout)})
 	called := strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe")
 	if called == CompletionName {
 		args = append([]string{cobra.ShellCompRequestCmd}, args...)
 	}
-	if called == PluginName || called == CompletionName {
-		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl selfscale"}
-	}
-	root.SetArgs(args)
-	root.SetOut(stdout)
-	root.SetErr(stderr)
-	err := root.ExecuteContext(ctx)
-	reporter.Close()
-	switch {
-	case err == nil:
-		return workflows.ExitOK
-	case errors.As(err, new(Interrupted)):
-		fmt.Fprintf(stderr, "selfscale: %s\n", err)
-		return exitInterrupted
-	case ctx.Err() != nil && errors.Is(err, context.Canceled):
-		fmt.Fprintln(stderr, "selfscale: interrupted; nothing was written")
-		return exitInterrupted
-	}
-	fmt.Fprintf(stderr, "selfscale: %s\n", strings.TrimSpace(err.Error()))
-	var usage *usageError
-	if errors.As(err, &usage) {
-		fmt.Fprintf(stderr, "selfscale: '%s --help' lists commands and flags\n", usage.command)
-	}
-	return workflows.ExitCode(err)
-}
-
-// Interrupted is the error of a command that was interrupted after it may have changed something. It says what stays.
-type Interrupted string
-
-func (i Interrupted) Error() string { return "interrupted; " + string(i) }
-
-// usageError is an error in the command line.
-type usageError struct {
-	error
-	command string
-}
-
-func (e *usageError) Unwrap() error { return e.error }
-
-func usagef(cmd *cobra.Command, format string, args ...any) error {
-	return &usageError{schemas.Errorf(schemas.CodeInvalidConfig, format, args...), cmd.CommandPath()}
+	return terminal.Main(func(console Console) *cobra.Command {
+		root := newRoot(&do, version, console)
+		if called == PluginName || called == CompletionName {
+			root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl selfscale"}
+		}
+		return root
+	}, args, stdout, stderr)
 }
 
 func newRoot(do *Commands, version string, console Console) *cobra.Command {
@@ -170,11 +108,11 @@ installation in kubectl's current cluster.`,
 		RunE:                       func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SuggestionsMinimumDistance: 2,
 	}
-	root.SetFlagErrorFunc(flagError)
+	root.SetFlagErrorFunc(terminal.FlagError)
 	root.Version = command.Version(version)
 	root.SetVersionTemplate(versionLine(version))
 	root.AddCommand(
-		newVersion(version, console), newDemo(do.Demo, console), newReport(do.Report, console), newReplay(do.Replay, console), newServe(do.Serve, console), newRun(do.Run, console),
+		newVersion(version, console), terminal.NewDemo(do.Demo, console), newReport(do.Report, console), newReplay(do.Replay, console), newServe(do.Serve, console), newRun(do.Run, console),
 		newForecast(do, console), newHistory(do, console), newBacktest(do.Backtest, console),
 		newStatus(do, console), newWorkloads(do, console), newSavings(do, console), newManage(do, console), newPause(do, console), newResume(do, console), newRelease(do.Release, console),
 		newStart("train", "Train the forecasting models now", do, console),
@@ -198,46 +136,4 @@ func unknownCommand(cmd *cobra.Command, args []string) error {
 	}
 	below := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().CommandPath())
 	return usagef(cmd, "unknown command %q%s", strings.TrimSpace(below+" "+args[0]), hint)
-}
-
-// noArgs returns an error if there are arguments besides flags.
-func noArgs(cmd *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return usagef(cmd, "%s takes flags only, but was given %q", cmd.Name(), args[0])
-	}
-	return nil
-}
-
-// flagError returns the message for a wrong flag.
-func flagError(cmd *cobra.Command, err error) error {
-	if errors.Is(err, pflag.ErrHelp) {
-		return err
-	}
-	var notExist *pflag.NotExistError
-	var missing *pflag.ValueRequiredError
-	var invalid *pflag.InvalidValueError
-	switch {
-	case errors.As(err, &notExist):
-		dashes := "--"
-		if notExist.GetSpecifiedShortnames() != "" {
-			dashes = "-"
-		}
-		return usagef(cmd, "%s has no flag %s%s", cmd.CommandPath(), dashes, notExist.GetSpecifiedName())
-	case errors.As(err, &missing):
-		return usagef(cmd, "--%s must have a value, but has none", missing.GetFlag().Name)
-	case errors.As(err, &invalid):
-		kind := map[string]string{
-			"int32": "a whole number", "int": "a whole number", "uint16": "a number from 0 to 65535", "float64": "a number",
-			"duration": "a duration such as 90s or 2m", "time": "a time such as 2026-01-31T06:00:00Z", "bool": "true or false",
-		}[invalid.GetFlag().Value.Type()]
-		var rule *schemas.Error
-		if errors.As(invalid.Unwrap(), &rule) { // of a flag with a rule of its own
-			return usagef(cmd, "--%s %s", invalid.GetFlag().Name, rule)
-		}
-		if kind == "" {
-			kind = "a valid " + invalid.GetFlag().Value.Type()
-		}
-		return usagef(cmd, "--%s must be %s, but is %q", invalid.GetFlag().Name, kind, invalid.GetValue())
-	}
-	return usagef(cmd, "%s", err)
 }

@@ -1,12 +1,12 @@
 package cli
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/terminal"
 )
 
 // helpGroups are the commands in the order of the help. Those that are missing here follow.
@@ -22,9 +22,6 @@ var helpGroups = []struct {
 // The help lists commands in the order in which they were added.
 func init() { cobra.EnableCommandSorting = false }
 
-// aliasesInHelp is the part of cobra's help that would show the old names of a command.
-var aliasesInHelp = regexp.MustCompile(`(?s)\{\{if gt \(len \.Aliases\) 0\}\}.*?\{\{end\}\}`)
-
 // setHelp groups the commands, and puts the flags that select an installation behind all others.
 func setHelp(root *cobra.Command) {
 	for _, group := range helpGroups {
@@ -36,9 +33,7 @@ func setHelp(root *cobra.Command) {
 			root.AddCommand(c)
 		}
 	}
-	cobra.AddTemplateFunc("flagUsages", flagUsages)
-	template := aliasesInHelp.ReplaceAllString(root.UsageTemplate(), "")
-	root.SetUsageTemplate(strings.Replace(template, ".LocalFlags.FlagUsages", "flagUsages .LocalFlags", 1))
+	terminal.SetUsage(root, flagUsages)
 }
 
 // named returns a command that exists.
@@ -47,15 +42,12 @@ func named(root *cobra.Command, name string) *cobra.Command {
 	return all[slices.IndexFunc(all, func(c *cobra.Command) bool { return c.Name() == name })]
 }
 
-// helpWidth is the number of columns of the help.
-const helpWidth = 100
-
 // flagUsages describes flags in lines that fit a terminal.
 func flagUsages(flags *pflag.FlagSet) string {
 	own, connection := splitFlags(flags)
-	text := own.FlagUsagesWrapped(helpWidth)
+	text := own.FlagUsagesWrapped(terminal.HelpWidth)
 	if connection.HasFlags() {
-		text += "\nConnection:\n" + connection.FlagUsagesWrapped(helpWidth)
+		text += "\nConnection:\n" + connection.FlagUsagesWrapped(terminal.HelpWidth)
 	}
 	return text
 }

@@ -10,11 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/terminal"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // YAMLOutput is a form that users of Kubernetes know.
-const YAMLOutput = "yaml"
+const YAMLOutput = terminal.YAMLOutput
 
 // ServerOptions select an installation and the form of its answers.
 type ServerOptions struct {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/terminal"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -29,8 +30,8 @@ type Query struct {
 const (
 	TableOutput = "table"
 	WideOutput  = "wide" // the table with all columns, however wide
-	CSVOutput   = "csv"
-	JSONOutput  = "json"
+	CSVOutput   = terminal.CSVOutput
+	JSONOutput  = terminal.JSONOutput
 )
 
 // ForecastOptions are the flags of selfscale forecast.

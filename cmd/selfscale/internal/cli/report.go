@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/history"
 )
@@ -141,15 +142,8 @@ type ReportOptions struct {
 	Out, Write string
 }
 
-// Prices are those of what a pod requests for an hour. 0 means that a price is not known.
-type Prices struct {
-	CoreHour, GiBHour, GPUHour float64
-	// Currency is their unit, or "".
-	Currency string
-}
-
-// Known reports whether there is a price.
-func (p Prices) Known() bool { return p.CoreHour+p.GiBHour+p.GPUHour > 0 }
+// Prices are those of what a pod requests for an hour.
+type Prices = comparison.Prices
 
 // mostPrice is the highest price. It keeps all sums finite.
 const mostPrice = 1e9
@@ -157,8 +151,8 @@ const mostPrice = 1e9
 // currencyName matches the name or the sign of a currency.
 var currencyName = regexp.MustCompile(`^[\pL\p{Sc}.]{0,8}$`)
 
-// check returns an error for a price or a currency that is none. That of GPUs has a check of its own.
-func (p Prices) check(cmd *cobra.Command) error {
+// checkPrices returns an error for a price or a currency that is none. That of GPUs has a check of its own.
+func checkPrices(cmd *cobra.Command, p Prices) error {
 	switch {
 	case !(0 <= p.CoreHour && p.CoreHour <= mostPrice && 0 <= p.GiBHour && p.GiBHour <= mostPrice):
 		return usagef(cmd, "--price-core-hour and --price-gib-hour must be from 0 to %.0f, but are %v and %v", mostPrice, p.CoreHour, p.GiBHour)
@@ -222,7 +216,7 @@ for example the output of "helm template".
 			if v := o.Prices.GPUHour; !(min(v, o.GPUs) >= 0 && max(v, o.GPUs) <= mostPrice) {
 				return usagef(cmd, "--price-gpu-hour and --gpu-request must be numbers from 0 to %.0f, but are %v and %v", mostPrice, v, o.GPUs)
 			}
-			if err := o.Prices.check(cmd); err != nil {
+			if err := checkPrices(cmd, o.Prices); err != nil {
 				return err
 			}
 			if o.Prices.GPUHour > 0 && o.History+o.Store != "" && !cmd.Flags().Changed("gpu-request") {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/report"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus/prometheustest"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -94,14 +95,14 @@ func scraped(w io.Writer, name string, begin time.Time, demand []float64, pods [
 func TestServersShowBurstsAsAFileDoes(t *testing.T) {
 	begin := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -3)
 	demand, pods := bursts(int(time.Since(begin)/time.Minute) + 10)
-	ask := func(t *testing.T, o cli.UsageOptions) []report.Workload {
+	ask := func(t *testing.T, o cli.UsageOptions) []comparison.Workload {
 		t.Setenv("XDG_CACHE_HOME", t.TempDir())
 		o.Days, o.Kubeconfig = 3, saved(t, "no-cluster", "")
 		var out bytes.Buffer
 		if err := report.Run(t.Context(), cli.ReportOptions{UsageOptions: o, Protection: "balanced", Output: cli.JSONOutput}, cli.Console{Out: &out, Log: io.Discard}); err != nil {
 			t.Fatal(err)
 		}
-		var r report.Report
+		var r comparison.Report
 		if err := json.Unmarshal(out.Bytes(), &r); err != nil || len(r.Workloads) == 0 {
 			t.Fatal(err, &out)
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
@@ -33,7 +34,7 @@ import (
 // or else from the API server or, if that is not possible, from Prometheus as well.
 func fromCluster(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c cli.Console, now time.Time) (*input, error) {
 	scope := cluster.Scope{Namespaces: o.Namespaces}
-	in := &input{To: now.UTC().Truncate(day)}
+	in := &input{Input: comparison.Input{To: now.UTC().Truncate(day)}}
 	in.From = in.To.Add(-time.Duration(o.Days) * day)
 	looking := c.Progress.Stage("looking for autoscalers", 0)
 	defer looking.Done()
@@ -118,7 +119,7 @@ func (w *workload) scaledBy(d *cluster.Description, hpas *manifests.File) {
 	}
 	w.triggered(&d.Setup)
 	w.scaler, w.Autoscaler, w.MaxReplicas = d, d.Kind+"/"+d.Name, d.MaxReplicas
-	w.Targets, w.Container, w.Left = d.Utilization, d.Container, cmp.Or(w.Left, d.Conflict, withFlags.Replace(d.Left))
+	w.Targets, w.Container, w.Left = d.Utilization, d.Container, cmp.Or(w.Left, d.Conflict, comparison.WithFlags.Replace(d.Left))
 	var err error
 	if w.Behavior, err = replay.ParseBehavior(d.Behavior, hpa.DefaultConfig()); err != nil {
 		w.Left = err.Error()
@@ -143,7 +144,7 @@ func (s *scaled) names() *cluster.Names {
 		if d.Metrics != nil {
 			names.Metrics[w.ID] = d.Metrics
 		}
-		names.Workloads[w.ID] = cluster.Named{Ref: ref, Setup: &schemas.Setup{CPULimit: w.CPULimit}, Requests: w.Requests, CPULimit: w.CPULimit, Container: w.Container, Stated: w.policy(), Queue: d.Queue}
+		names.Workloads[w.ID] = cluster.Named{Ref: ref, Setup: &schemas.Setup{CPULimit: w.CPULimit}, Requests: w.Requests, CPULimit: w.CPULimit, Container: w.Container, Stated: w.Policy(), Queue: d.Queue}
 	}
 	return names
 }
@@ -183,10 +184,10 @@ func (in *input) explain(days int) {
 	}
 	for _, w := range in.Workloads {
 		if slices.Contains(w.Replicas, 0) && w.MinReplicas > 0 && w.Left == "" {
-			in.Notes = append(in.Notes, fmt.Sprintf("%s is scaled to 0 at times. The simulation counts its minReplicas for those times, so its real cost was lower than all columns show.", w.label()))
+			in.Notes = append(in.Notes, fmt.Sprintf("%s is scaled to 0 at times. The simulation counts its minReplicas for those times, so its real cost was lower than all columns show.", w.Label()))
 		}
 		if w.Container != "" && w.Left == "" {
-			in.Notes = append(in.Notes, fmt.Sprintf("%s scales on its container %s. Usage, requests and prices are those of that container.", w.label(), cluster.Printable(w.Container)))
+			in.Notes = append(in.Notes, fmt.Sprintf("%s scales on its container %s. Usage, requests and prices are those of that container.", w.Label(), cluster.Printable(w.Container)))
 		}
 	}
 }
@@ -267,7 +268,7 @@ func (in *input) workloadsOf(ctx context.Context, o *cli.UsageOptions, scope *cl
 		if !slices.ContainsFunc(x.Owner.Users, func(a *cluster.Autoscaler) bool { return selected == nil || selected[x.ID.Namespace+"/"+a.String()] }) {
 			continue
 		}
-		w := &workload{ID: x.ID, Namespace: x.ID.Namespace, Name: x.Target.Name, Requests: maps.Clone(x.Requests), CPULimit: x.Limits[schemas.CPU], LeadTime: x.LeadTime, named: true}
+		w := &workload{Subject: comparison.Subject{ID: x.ID, Namespace: x.ID.Namespace, Name: x.Target.Name, Requests: maps.Clone(x.Requests), CPULimit: x.Limits[schemas.CPU], LeadTime: x.LeadTime}, named: true}
 		w.Left = x.Target.Hindrance() // an installation would set no floor
 		in.Workloads, out.workloads[x.Ref()] = append(in.Workloads, w), w
 	}
@@ -386,9 +387,9 @@ func (in *input) described(scalers *cluster.Autoscalers, skipped []error, namesp
 		if len(namespaces) > 0 && !slices.Contains(namespaces, t.Namespace) {
 			continue
 		}
-		w := &workload{ID: schemas.ComponentID{Namespace: t.Namespace, Service: t.Name, Component: t.Name}, Namespace: t.Namespace, Name: t.Name}
+		w := &workload{Subject: comparison.Subject{ID: schemas.ComponentID{Namespace: t.Namespace, Service: t.Name, Component: t.Name}, Namespace: t.Namespace, Name: t.Name}}
 		if taken[w.ID] {
-			skipped = append(skipped, fmt.Errorf("%s %s has the name of another workload", cluster.Printable(t.Kind), w.label()))
+			skipped = append(skipped, fmt.Errorf("%s %s has the name of another workload", cluster.Printable(t.Kind), w.Label()))
 			continue
 		}
 		in.Workloads, out.workloads[t], taken[w.ID] = append(in.Workloads, w), w, true
@@ -416,7 +417,7 @@ func (in *input) read(ctx context.Context, source *prometheus.Source, anew bool,
 	if len(missing) == 0 {
 		return nil
 	}
-	stage := c.Progress.Stage(fmt.Sprintf("reading %s from %s", counted(len(missing), "day", "days"), in.Source), len(missing))
+	stage := c.Progress.Stage(fmt.Sprintf("reading %s from %s", comparison.Counted(len(missing), "day", "days"), in.Source), len(missing))
 	defer stage.Fail()
 	byID := map[schemas.ComponentID]*workload{}
 	for _, w := range in.Workloads {
@@ -474,12 +475,12 @@ func (in *input) trim(ctx context.Context, source *prometheus.Source) error {
 		if causes := source.Findings().Sentences(); causes != nil {
 			return schemas.Errorf(schemas.CodeInvalidConfig, "%s has no whole minute of CPU usage. %s", in.Source, strings.Join(causes, " "))
 		}
-		return schemas.Errorf(schemas.CodeInvalidConfig, "%s has no CPU usage of any of the %d workloads with an autoscaler, such as %s: it must scrape the cluster that they run in", in.Source, len(in.Workloads), in.Workloads[0].label())
+		return schemas.Errorf(schemas.CodeInvalidConfig, "%s has no CPU usage of any of the %d workloads with an autoscaler, such as %s: it must scrape the cluster that they run in", in.Source, len(in.Workloads), in.Workloads[0].Label())
 	}
 	drop := first - first%(24*60)
 	in.From = in.From.Add(time.Duration(drop) * time.Minute)
 	for _, w := range in.Workloads {
-		for _, values := range w.series() {
+		for _, values := range w.Series() {
 			if *values != nil {
 				*values = (*values)[drop:]
 			}

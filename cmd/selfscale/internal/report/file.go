@@ -10,6 +10,7 @@ import (
 
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/history"
@@ -26,13 +27,13 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c 
 	if err != nil {
 		return nil, err
 	}
-	in := &input{Source: file.Name, To: file.To.Truncate(day)}
+	in := &input{Input: comparison.Input{Source: file.Name, To: file.To.Truncate(day)}}
 	in.From = in.To.Add(-time.Duration(o.Days) * day)
 	if first := file.From.Truncate(day); first.After(in.From) {
 		in.From = first
 	}
 	if !in.From.Before(in.To) {
-		return nil, tooShort(in)
+		return nil, comparison.TooShort(&in.Input)
 	}
 	components := file.Summaries()
 	in.Notes = slices.Clone(file.Notes)
@@ -42,7 +43,7 @@ func fromFile(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c 
 	all := map[schemas.ComponentID]*workload{}
 	for i, x := range components {
 		components[i].Container = cmp.Or(x.Container, o.File.Labels["container"])
-		w := &workload{ID: x.Component, Name: x.Component.String(), Requests: x.Requests, step: file.Step}
+		w := &workload{Subject: comparison.Subject{ID: x.Component, Name: x.Component.String(), Requests: x.Requests, Step: file.Step}}
 		// A few rows must not take the memory of weeks.
 		if in.Workloads = append(in.Workloads, w); x.Known >= day/2 {
 			all[w.ID] = w
@@ -128,7 +129,7 @@ func (w *workload) assume(s *schemas.Settings, t schemas.Triggers) {
 	w.Targets = map[schemas.Resource]float64{schemas.CPU: target}
 	usage, each := w.CPU, w.Requests[schemas.CPU]*target
 	if t.Target = cmp.Or(t.Target, w.Requests[schemas.Custom]); w.Load != nil && t != (schemas.Triggers{}) {
-		p := w.policy()
+		p := w.Policy()
 		t.Cooldown = schemas.Duration(5 * time.Minute) // as KEDA has it by default
 		if w.Triggers, usage, each = &t, w.Load, cmp.Or(t.Target, p.Serves(0)*target); s.CPUUtilization == nil {
 			w.Targets = nil

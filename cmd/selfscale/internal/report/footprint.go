@@ -15,26 +15,21 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/self-scaling/self-scaling/autoscaler/savings"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// footprint is what is known of the size of a workload's pods. Without requests, they get no advice.
+// footprint is what limits the advice on the size of a workload's pods. Without requests, they get none.
 type footprint struct {
-	pod       savings.Pod
 	main      string // the container that may change, or "" if its name is unknown
-	gpus      float64
 	sharesGPU bool
 	// doubt says why no request may change, and settling why none may fall yet. Both say what would help.
 	doubt, settling string
 	// bounded has for each resource all that limits how far its request may fall.
 	bounded map[schemas.Resource][]manifests.Bound
-	// kept is the request of the container up to which init containers decide what a pod reserves.
-	kept schemas.Requests
-	// beside is what the scheduler reserves for a pod beyond the requests of the workload, as for an init container.
-	beside schemas.Requests
 }
 
 // containers has what was measured of those of a pod, by their names. The name "" stands for the whole pod.
@@ -55,11 +50,11 @@ func (in *input) measure(ctx context.Context, source *prometheus.Source, now tim
 	for _, w := range in.Workloads {
 		for _, name := range slices.Sorted(maps.Keys(all[w.ID])) {
 			c := all[w.ID][name]
-			w.gpus += c.GPUs
+			w.GPUs += c.GPUs
 			for _, r := range slices.Sorted(maps.Keys(c.Requests)) {
 				if gpuShare.MatchString(string(r)) {
 					w.sharesGPU = true
-					in.Notes = append(in.Notes, fmt.Sprintf("%s requests %s, which is a part of a GPU. It has a price only if --gpu-request says which part, such as 0.5.", w.label(), cluster.Printable(string(r))))
+					in.Notes = append(in.Notes, fmt.Sprintf("%s requests %s, which is a part of a GPU. It has a price only if --gpu-request says which part, such as 0.5.", w.Label(), cluster.Printable(string(r))))
 				}
 			}
 			if w.object == nil && w.autoscaler != nil && w.autoscaler.Partial && len(all[w.ID]) == 1 {
@@ -107,9 +102,9 @@ func (w *workload) fit(measured containers, now time.Time) {
 		return
 	}
 	w.main = cmp.Or(w.main, w.Container)
-	w.pod = savings.Pod{Requests: c.Requests, Limits: c.Limits, MemoryPeak: c.MemoryPeak, NeverKilled: c.Watched && !c.Killed, Killed: c.Killed}
-	w.pod.KeepsCPU = w.scaler != nil && w.scaler.Absolute || w.Container != "" && w.main != w.Container
-	if until := c.Resized.Add(week); until.After(now) {
+	w.Pod = savings.Pod{Requests: c.Requests, Limits: c.Limits, MemoryPeak: c.MemoryPeak, NeverKilled: c.Watched && !c.Killed, Killed: c.Killed}
+	w.Pod.KeepsCPU = w.scaler != nil && w.scaler.Absolute || w.Container != "" && w.main != w.Container
+	if until := c.Resized.Add(comparison.Week); until.After(now) {
 		w.settling = fmt.Sprintf("its requests have changed within the last week. Run the report again after %s", until.UTC().Format("2 January"))
 	}
 	switch cpu := c.Requests[schemas.CPU]; {
@@ -130,15 +125,15 @@ const growth = 1.1
 
 // bound sets the requests that the manifests allow, and what a pod reserves besides them.
 func (w *workload) bound(growing bool) {
-	p := &w.pod
+	p := &w.Pod
 	p.Least, p.Most = schemas.Requests{}, schemas.Requests{}
 	w.bounded = map[schemas.Resource][]manifests.Bound{}
-	w.kept = schemas.Requests{}
+	w.Kept = schemas.Requests{}
 	if w.object != nil && w.object.Container(w.main) >= 0 {
-		w.beside = cluster.Reserved(&w.object.Template.Spec)
+		w.Beside = cluster.Reserved(&w.object.Template.Spec)
 		for _, r := range schemas.PodResources() {
-			w.beside[r] = max(0, w.beside[r]-w.Requests[r])
-			w.kept[r] = w.object.KeptByInit(w.object.Container(w.main), r)
+			w.Beside[r] = max(0, w.Beside[r]-w.Requests[r])
+			w.Kept[r] = w.object.KeptByInit(w.object.Container(w.main), r)
 			limit := p.Limits[r]
 			if p.Guaranteed() {
 				limit = math.SmallestNonzeroFloat64 // it has one, which follows the request
@@ -162,22 +157,9 @@ func (w *workload) bound(growing bool) {
 }
 
 // keepMemory adds a reason why the memory request may not fall.
-func (f *footprint) keepMemory(why string) {
-	f.bounded[schemas.Memory] = append(f.bounded[schemas.Memory], manifests.Bound{Value: f.pod.Requests[schemas.Memory], Why: why})
+func (w *workload) keepMemory(why string) {
+	w.bounded[schemas.Memory] = append(w.bounded[schemas.Memory], manifests.Bound{Value: w.Pod.Requests[schemas.Memory], Why: why})
 }
-
-// added returns how much more a pod reserves with another request of its container. A request falls below
-// that of an init container only in a withheld saving, which assumes that the latter falls too.
-func (f *footprint) added(r schemas.Resource, request float64) float64 {
-	own := f.pod.Requests[r]
-	if request < own {
-		return request - own
-	}
-	return max(0, request-max(own, f.kept[r]))
-}
-
-// reserves returns what the scheduler reserves of a resource for a pod.
-func (w *workload) reserves(r schemas.Resource) float64 { return w.Requests[r] + w.beside[r] }
 
 // compare completes the pod from the template. It returns a doubt if the two are not the same.
 func (w *workload) compare() (doubt string) {
@@ -194,27 +176,27 @@ func (w *workload) compare() (doubt string) {
 	}
 	requests, limits := w.object.Resources(i)
 	for _, r := range schemas.PodResources() {
-		if had := w.pod.Requests[r]; had > 0 && math.Abs(requests[r]-had) > had/100 {
+		if had := w.Pod.Requests[r]; had > 0 && math.Abs(requests[r]-had) > had/100 {
 			return fmt.Sprintf("the measured pods request %s of %s, and container %s of the template %s. Report on the usage of that template",
 				amountOf(r, had), r, cluster.Printable(w.main), amountOf(r, requests[r]))
 		}
-		limits[r] = cmp.Or(limits[r], w.pod.Limits[r]) // a LimitRange may add one
+		limits[r] = cmp.Or(limits[r], w.Pod.Limits[r]) // a LimitRange may add one
 	}
-	w.pod.Requests, w.pod.Limits = requests, limits
+	w.Pod.Requests, w.Pod.Limits = requests, limits
 	// The usage of one container does not show what an autoscaler of whole pods would do.
 	if w.Container == "" && w.Requests[schemas.CPU] < .99*cluster.PodRequests(spec)[schemas.CPU] {
-		w.pod.KeepsCPU = true
+		w.Pod.KeepsCPU = true
 	}
 	return ""
 }
 
 // proven returns the pod with the changes that there is evidence for.
-func (f *footprint) proven() savings.Pod {
-	p := f.pod
-	if f.doubt+f.settling != "" {
+func (w *workload) proven() savings.Pod {
+	p := w.Pod
+	if w.doubt+w.settling != "" {
 		p.KeepsCPU, p.NeverKilled = true, false
 	}
-	if f.doubt != "" {
+	if w.doubt != "" {
 		p.MemoryPeak = 0
 	}
 	return p
@@ -223,7 +205,7 @@ func (f *footprint) proven() savings.Pod {
 // obstacles returns all rules that keep a request from falling to a value. Each is a clause, and a sentence that
 // says what would lift it.
 func (w *workload) obstacles(r schemas.Resource, request float64) []string {
-	p := &w.pod
+	p := &w.Pod
 	all := []string{w.doubt, w.settling}
 	if r == schemas.CPU && p.Guaranteed() && p.StartCPU == 0 {
 		all = append(all, "the lower CPU limit of these Guaranteed pods might slow their start. Report from Prometheus on days on which a pod has started")
@@ -245,9 +227,9 @@ func (w *workload) memoryObstacles() (all []string) {
 		all = append(all, "another request would move the memory target of its autoscaler. Change the request and that target by hand")
 	}
 	switch {
-	case w.pod.Killed:
+	case w.Pod.Killed:
 		all = append(all, "a container was OOM-killed. Run the report again when its days have no kill")
-	case !w.pod.NeverKilled:
+	case !w.Pod.NeverKilled:
 		all = append(all, "OOM kills cannot be ruled out up to now. Provide the restarts of containers with their reasons in Prometheus, or the column oom_kills in a file")
 	}
 	return all

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
 	"github.com/self-scaling/self-scaling/controller/cluster/prometheus"
 )
@@ -24,16 +25,11 @@ type kept string
 // maxAge is the age of a day from which on no report reads it.
 const maxAge = 100 * day
 
-// keptDay has the [workload.series] of all workloads on a day, and what was found about them.
+// keptDay has the [comparison.Subject.Series] of all workloads on a day, and what was found about them.
 type keptDay struct {
 	Series   [][8][]float32
-	Starts   [][]start
+	Starts   [][]comparison.Start
 	Findings prometheus.Findings
-}
-
-// series returns all values by the minute.
-func (w *workload) series() [8]*[]float32 {
-	return [...]*[]float32{&w.CPU, &w.Memory, &w.Replicas, &w.Ready, &w.Load, &w.Backlog, &w.StartCPU, &w.Missed}
 }
 
 // keptForm changes with the content of the files, so that older ones are read again from the server.
@@ -48,7 +44,7 @@ func keptOf(in *input) kept {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%d %q\n", keptForm, in.Origin)
 	for _, w := range in.Workloads {
-		fmt.Fprintln(sum, w.ID, w.wantsMemory(), w.Container, w.policy().Load, w.policy().SLO, w.Triggers)
+		fmt.Fprintln(sum, w.ID, w.wantsMemory(), w.Container, w.Policy().Load, w.Policy().SLO, w.Triggers)
 	}
 	return kept(filepath.Join(root, "selfscale", "report", hex.EncodeToString(sum.Sum(nil))[:16]))
 }
@@ -70,13 +66,13 @@ func (k kept) load(in *input, at time.Time, findings prometheus.Findings) bool {
 	}
 	first := int(at.Sub(in.From) / time.Minute)
 	for i, w := range in.Workloads {
-		for k, to := range w.series() {
+		for k, to := range w.Series() {
 			if from := d.Series[i][k]; len(from) > 0 {
 				copy(in.known(to)[first:], from)
 			}
 		}
 		for _, s := range d.Starts[i] {
-			w.starts = append(w.starts, start{first + s.Minute, s.Setup})
+			w.Starts = append(w.Starts, comparison.Start{Minute: first + s.Minute, Setup: s.Setup})
 		}
 	}
 	maps.Copy(findings, d.Findings)
@@ -91,15 +87,15 @@ func (k kept) save(in *input, at time.Time, findings prometheus.Findings) {
 		return
 	}
 	first := int(at.Sub(in.From) / time.Minute)
-	d, known := keptDay{make([][8][]float32, len(in.Workloads)), make([][]start, len(in.Workloads)), findings}, false
+	d, known := keptDay{make([][8][]float32, len(in.Workloads)), make([][]comparison.Start, len(in.Workloads)), findings}, false
 	for i, w := range in.Workloads {
-		for k, values := range w.series() {
+		for k, values := range w.Series() {
 			if *values != nil {
 				d.Series[i][k] = (*values)[first : first+int(day/time.Minute)]
 			}
 		}
 		d.Starts[i] = w.startsOn(first)
-		if w.problem != "" || w.sloFailed() {
+		if w.problem != "" || w.SLOFailed() {
 			return // the next report tries its query again
 		}
 		known = known || slices.ContainsFunc(d.Series[i][0], func(v float32) bool { return v == v }) // not NaN

@@ -12,7 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/report"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -43,10 +43,10 @@ func nineDaysEvery(t *testing.T, minutes int, header string, rows func(at int, b
 	return saved(t, "web.csv", header+text.String())
 }
 
-func firstRow(t *testing.T, o cli.ReportOptions) report.Workload {
+func firstRow(t *testing.T, o cli.ReportOptions) comparison.Workload {
 	t.Helper()
 	o.Output = cli.JSONOutput
-	var r report.Report
+	var r comparison.Report
 	if err := json.Unmarshal([]byte(run(t, o)), &r); err != nil {
 		t.Fatal(err)
 	}

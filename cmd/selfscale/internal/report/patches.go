@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -33,7 +34,7 @@ type patchFile struct {
 
 // patches returns those that carry out the recommendation, in the order in which they are applied.
 // Whole is false if one is left out for want of its object. What self-scaling sets itself is in no patch.
-func (w *Workload) patches() (out []patchFile, whole bool) {
+func (w *row) patches() (out []patchFile, whole bool) {
 	of, name := w.of, path.Join(w.Namespace, w.Name)
 	settings, resized := w.settings(), w.Size != nil && w.Size.CPUPercent > 0
 	// kube-state-metrics shows neither a behavior nor the order of several metrics.
@@ -58,7 +59,7 @@ func (w *Workload) patches() (out []patchFile, whole bool) {
 }
 
 // settings returns the fields of the autoscaler that should change, by their paths. An unknown path is "".
-func (w *Workload) settings() map[string]any {
+func (w *row) settings() map[string]any {
 	of, a, out := w.of, w.Advice, map[string]any{}
 	keda := strings.HasPrefix(w.Autoscaler, "ScaledObject/")
 	least, most, spec := "/spec/minReplicas", "/spec/maxReplicas", "/spec"
@@ -66,7 +67,7 @@ func (w *Workload) settings() map[string]any {
 		least, most, spec = "/spec/minReplicaCount", "/spec/maxReplicaCount", "/spec/advanced/horizontalPodAutoscalerConfig"
 	}
 	if s := w.Size; s != nil && s.CPUPercent > 0 {
-		a, out[most] = Advice{MinReplicas: s.MinReplicas, CPUPercent: s.CPUPercent}, s.MaxReplicas
+		a, out[most] = comparison.Advice{MinReplicas: s.MinReplicas, CPUPercent: s.CPUPercent}, s.MaxReplicas
 	}
 	if a.MinReplicas > 0 && a.MinReplicas != w.MinReplicas {
 		out[least] = a.MinReplicas
@@ -103,11 +104,11 @@ func (w *Workload) settings() map[string]any {
 
 // requestsPatch returns the patch of the pod template. Limits change only to keep the QoS class Guaranteed,
 // and that of memory only rises.
-func (w *Workload) requestsPatch() *manifests.Patch {
+func (w *row) requestsPatch() *manifests.Patch {
 	values := map[string]any{}
 	for r, v := range w.Size.Requests {
 		values["requests/"+string(r)] = amountOf(r, v)
-		if w.of.pod.Guaranteed() {
+		if w.of.Pod.Guaranteed() {
 			values["limits/"+string(r)] = amountOf(r, v)
 		}
 	}
@@ -124,7 +125,7 @@ func oldVersion(patches []patchFile) (version string) {
 
 // patchFiles returns the files for some patches of the workload by their names: the patches, and a script
 // that applies all of them or none. Folder is where the files will be.
-func (w *Workload) patchFiles(patches []patchFile, folder string) map[string]string {
+func (w *row) patchFiles(patches []patchFile, folder string) map[string]string {
 	if len(patches) == 0 {
 		return nil
 	}
@@ -139,7 +140,7 @@ func (w *Workload) patchFiles(patches []patchFile, folder string) map[string]str
 		}
 		command += " --type json"
 		file := p.name + ".yaml"
-		out[file] = fmt.Sprintf("# %s: %s\n# To apply all patches of this workload or none: sh %s\n# %s --patch-file %s\n%s", w.of.label(), p.text, within(script), command, within(file), manifests.YAML(p.Ops))
+		out[file] = fmt.Sprintf("# %s: %s\n# To apply all patches of this workload or none: sh %s\n# %s --patch-file %s\n%s", w.of.Label(), p.text, within(script), command, within(file), manifests.YAML(p.Ops))
 		if p.ForManifest != nil && forGit {
 			out["kustomize/"+p.name+".json"] = manifests.JSON(p.ForManifest)
 		}
@@ -149,6 +150,29 @@ func (w *Workload) patchFiles(patches []patchFile, folder string) map[string]str
 		undo = fmt.Sprintf("  %s --patch %s \"$@\"\n%s", command, output.Word(strings.ReplaceAll(manifests.JSON(p.Undo), "\n", "")), undo)
 	}
 	out[script] = fmt.Sprintf("#!/bin/sh\n# Applies the patches of %s, or none if an object has changed since the report.\n# Arguments such as --context go to kubectl.\nset -e\nfolder=$(dirname \"$0\")%s\n%s%s",
-		w.of.label(), strings.Repeat("/..", strings.Count(script, "/")), trials, steps)
+		w.of.Label(), strings.Repeat("/..", strings.Count(script, "/")), trials, steps)
 	return out
+}
+
+// unpatched returns the notes on the recommendations that can have no patch.
+func (r *result) unpatched() (notes []string) {
+	var names, old []string
+	for i := range r.rows {
+		w := &r.rows[i]
+		patches, whole := w.patches()
+		if !whole {
+			names = append(names, w.of.Label())
+		}
+		if version := oldVersion(patches); version != "" {
+			old = append(old, w.of.Label()+" ("+version+")")
+		}
+	}
+	if old != nil {
+		notes = append(notes, "--write has no patch for the manifests of "+comparison.SomeOf(old)+", because that API version lacks a field. Convert the HPA to autoscaling/v2, and run the report again.")
+	}
+	if names == nil {
+		return notes
+	}
+	return append(notes, fmt.Sprintf("--write has no patch for a change to %s. A patch needs the object that it changes, and that object must not be managed by a Kubernetes operator. "+
+		"Pass the autoscaler and its workload with --hpa, such as the output of `%s`.", comparison.SomeOf(names), manifests.Export))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/schemas/v1alpha1"
 )
@@ -63,7 +64,7 @@ func caveats(p *cli.TriedPolicy, in *input, from time.Time) (notes []string) {
 		note("the simulation leaves out %s", strings.Join(left, ", "))
 	}
 	if names := withoutMode(p, in); names != nil {
-		note("it sets no mode for %s, but the simulation assumes Auto. To leave workloads out, name the others as arguments", someOf(names))
+		note("it sets no mode for %s, but the simulation assumes Auto. To leave workloads out, name the others as arguments", comparison.SomeOf(names))
 	}
 	if slices.ContainsFunc(in.Workloads, func(w *workload) bool { id, _ := w.component(); return id.Service != p.Spec.Service }) {
 		note("it is tried on all workloads, not only on those of the group %q", p.Spec.Service)
@@ -80,7 +81,7 @@ func withoutMode(p *cli.TriedPolicy, in *input) (names []string) {
 	for _, w := range in.Workloads {
 		id, _ := w.component()
 		if !slices.ContainsFunc(withMode, func(c v1alpha1.ComponentSettings) bool { return c.Name == id.Component }) {
-			names = append(names, w.label())
+			names = append(names, w.Label())
 		}
 	}
 	return names

@@ -20,6 +20,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/chart"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -37,7 +38,7 @@ type Frontier struct {
 // Way is what all workloads come to if they are scaled in one way.
 type Way struct {
 	Name string `json:"name"`
-	Outcome
+	comparison.Outcome
 }
 
 // tried is a way to scale, which may depend on the workload.
@@ -60,7 +61,7 @@ func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Consol
 	if err := in.keep(o.Workloads); err != nil {
 		return err
 	}
-	from, err := in.judged()
+	from, err := in.Judged()
 	if err != nil {
 		return err
 	}
@@ -75,11 +76,11 @@ func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Consol
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
 	for i, w := range in.Workloads {
-		if w.check(); w.Left != "" {
-			f.Notes = append(f.Notes, fmt.Sprintf("%s is left out: %s.", w.label(), w.Left))
+		if w.Check(); w.Left != "" {
+			f.Notes = append(f.Notes, fmt.Sprintf("%s is left out: %s.", w.Label(), w.Left))
 			continue
 		}
-		f.Workloads = append(f.Workloads, w.label())
+		f.Workloads = append(f.Workloads, w.Label())
 		g.Go(func() (err error) {
 			if err := ctx.Err(); err != nil {
 				return err
@@ -92,7 +93,7 @@ func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Consol
 				}
 				all = append(all, way)
 			}
-			results[i], err = savings.Try(w.replayed(in.From), from, in.To, all)
+			results[i], err = savings.Try(w.Replayed(in.From), from, in.To, all)
 			stage.Add(1)
 			return err
 		})
@@ -111,7 +112,7 @@ func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Consol
 				sum.Add(r[k])
 			}
 		}
-		f.Ways[k] = Way{ways[k].name, outcome(&sum, 0)}
+		f.Ways[k] = Way{ways[k].name, comparison.OutcomeOf(&sum, 0)}
 	}
 	if o.Plot != "" {
 		drawing := f.chart()
@@ -138,7 +139,7 @@ func (in *input) keep(names []string) error {
 	for _, name := range names {
 		before := len(kept)
 		for _, w := range in.Workloads {
-			if w.label() == name || w.Name == name {
+			if w.Label() == name || w.Name == name {
 				kept = append(kept, w)
 			}
 		}
@@ -177,7 +178,7 @@ func waysOf(o *cli.ReplayOptions) []tried {
 	}
 	return append(out,
 		tried{"HPA with a target 20 points lower", func(w *workload) (savings.Way, error) {
-			return savings.Way{Target: max(.1, w.replayed(time.Time{}).Target()-.2)}, nil
+			return savings.Way{Target: max(.1, w.Replayed(time.Time{}).Target()-.2)}, nil
 		}},
 		tried{"HPA that scales down after 15 minutes", always(savings.Way{Stabilization: 15 * time.Minute})},
 		tried{"HPA that scales down after 30 minutes", always(savings.Way{Stabilization: 30 * time.Minute})},
@@ -228,11 +229,11 @@ func (f *Frontier) write(w io.Writer, form string) error {
 		}
 		return csv.NewWriter(w).WriteAll(lines)
 	}
-	r := &Report{}
+	r := &comparison.Report{}
 	t := cli.NewTable(cli.Left("way to scale"), cli.Right("bad min"), cli.Right("replica-hours"), cli.Left(""))
 	today := f.Ways[0].Outcome
 	for i, x := range f.Ways {
-		cells := r.cells(&Outcomes{Today: today, SelfScaling: x.Outcome}, true)
+		cells := r.Cells(&comparison.Outcomes{Today: today, SelfScaling: x.Outcome}, true)
 		if i == 0 {
 			t.Row(x.Name, cells[0], cells[1])
 			continue
@@ -247,13 +248,13 @@ func (f *Frontier) write(w io.Writer, form string) error {
 	if len(f.Workloads) > 3 {
 		of = fmt.Sprintf("%d workloads", len(f.Workloads))
 	}
-	if _, err := fmt.Fprintf(w, "%s of %s, from %s\n\n", counted(int(f.To.Sub(f.From)/day), "day", "days"), of, f.Source); err != nil {
+	if _, err := fmt.Fprintf(w, "%s of %s, from %s\n\n", comparison.Counted(int(f.To.Sub(f.From)/day), "day", "days"), of, f.Source); err != nil {
 		return err
 	}
 	if err := t.Print(w); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(w, "\n%s\n%s\n", badMinutes, strings.Join(f.Notes, "\n"))
+	_, err := fmt.Fprintf(w, "\n%s\n%s\n", comparison.BadMinutes, strings.Join(f.Notes, "\n"))
 	return err
 }
 
@@ -269,7 +270,7 @@ func (f *Frontier) best(i int) bool {
 }
 
 func (f *Frontier) chart() *chart.Frontier {
-	out := &chart.Frontier{Title: "Bad minutes and cost of " + counted(len(f.Workloads), "workload", "workloads"), X: "replica-hours", Y: "bad minutes"}
+	out := &chart.Frontier{Title: "Bad minutes and cost of " + comparison.Counted(len(f.Workloads), "workload", "workloads"), X: "replica-hours", Y: "bad minutes"}
 	for i, x := range f.Ways {
 		out.Points = append(out.Points, chart.Labelled{Label: x.Name, X: x.ReplicaHours, Y: float64(x.BadMinutes), Best: f.best(i)})
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/report"
 	"github.com/self-scaling/self-scaling/controller/cluster"
@@ -99,17 +100,17 @@ func (f *follower) surround(r *rand.Rand, least int) {
 // unfloored is a workload under its manifests, without floors.
 type unfloored struct {
 	workload *replay.Workload
-	judged   report.Outcome
+	judged   comparison.Outcome
 	reserved schemas.Requests // by a pod
 }
 
 // month returns what a month costs at the replica-hours of the two judged days.
-func (l *unfloored) month(o report.Outcome) float64 {
+func (l *unfloored) month(o comparison.Outcome) float64 {
 	return 15 * o.ReplicaHours * (.04*l.reserved[schemas.CPU] + .005*l.reserved[schemas.Memory]/(1<<30))
 }
 
-func outcomeOf(t replay.Totals) report.Outcome {
-	return report.Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), PodStarts: t.Starts}
+func outcomeOf(t replay.Totals) comparison.Outcome {
+	return comparison.Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), PodStarts: t.Starts}
 }
 
 var firstDay = time.Date(2026, 4, 6, 0, 0, 0, 0, time.UTC)
@@ -152,7 +153,7 @@ func (f *follower) live(t *testing.T) *unfloored {
 }
 
 // tuned returns the judged days, each with the target and the window that were the cheapest in the week before it.
-func (l *unfloored) tuned(t *testing.T, price tuning.Price) report.Outcome {
+func (l *unfloored) tuned(t *testing.T, price tuning.Price) comparison.Outcome {
 	days := func(w replay.Workload) (all [9]replay.Totals) {
 		minute := 0
 		_, err := replay.Run(replay.Config{}, &w, firstDay, make([]int32, 9*1440), func(m *replay.Minute) {
@@ -190,7 +191,7 @@ func (l *unfloored) tuned(t *testing.T, price tuning.Price) report.Outcome {
 }
 
 // under returns the judged days under each of some policies, which inherit from the defaults.
-func (f *follower) under(t *testing.T, policies ...string) (all []report.Outcome) {
+func (f *follower) under(t *testing.T, policies ...string) (all []comparison.Outcome) {
 	o := cli.ReplayOptions{UsageOptions: f.options.UsageOptions, Protection: "balanced", Output: cli.JSONOutput}
 	o.Days = 14
 	for _, policy := range policies {
@@ -228,7 +229,7 @@ func (f *follower) report(t *testing.T) written {
 	if err := report.Run(t.Context(), o, cli.Console{Out: &table, Log: io.Discard}); err != nil {
 		t.Fatal(err)
 	}
-	var r report.Report
+	var r comparison.Report
 	page, err := os.ReadFile(o.Out)
 	if err == nil {
 		err = json.Unmarshal(pageData.FindSubmatch(page)[1], &r)
@@ -268,7 +269,7 @@ func (a *audit) near(name string, said, got, slack float64) {
 }
 
 // total checks the bad minutes of a total, and the change of the cost that is printed for it.
-func (a *audit) total(name string, said report.Outcome, change float64, got report.Outcome, pods *unfloored) {
+func (a *audit) total(name string, said comparison.Outcome, change float64, got comparison.Outcome, pods *unfloored) {
 	a.Helper()
 	today := a.before.judged
 	really := 100 * (pods.month(got)/a.before.month(today) - 1)
@@ -291,7 +292,7 @@ const (
 )
 
 // compared checks the totals that the recommendations are compared with.
-func (a *audit) compared(w *written, floors, applied, tuned report.Outcome) {
+func (a *audit) compared(w *written, floors, applied, tuned comparison.Outcome) {
 	today := a.before.judged
 	a.near("today's bad minutes", a.printed(` total (\d+) `), float64(today.BadMinutes), 0)
 	a.near("today's cost", a.printed(` total \d+ (\S+) `), a.before.month(today), 0)
@@ -302,7 +303,7 @@ func (a *audit) compared(w *written, floors, applied, tuned report.Outcome) {
 }
 
 // followed checks the totals of the recommendations. After is under their patches, and got under their policy as well.
-func (a *audit) followed(w *written, after *unfloored, got report.Outcome) {
+func (a *audit) followed(w *written, after *unfloored, got comparison.Outcome) {
 	today := a.before.judged
 	a.total("as recommended", w.Recommended, a.printed(` total \d+ \S+ \d+ (?:same|\S+ %) \d+ (?:same|(\S+) %)`), got, after)
 	a.total("the conclusion", w.Recommended, a.concluded("follow the recommendations"), got, after)
@@ -363,7 +364,7 @@ func TestFollowingTheRecommendationsKeepsTheirPromiseAndEnds(t *testing.T) {
 			a.T, a.before = t, f.live(t)
 			for round := 1; ; round++ {
 				w, after := f.round(a)
-				t.Logf("round %d: %s %s", round, w.Advice.Text, cmp.Or(w.Size, &report.Size{}).Text)
+				t.Logf("round %d: %s %s", round, w.Advice.Text, cmp.Or(w.Size, &comparison.Size{}).Text)
 				a.before = after
 				rounds, mostRounds = rounds+1, max(mostRounds, round)
 				if w.files["apply/maps/web.sh"] == "" {

@@ -16,6 +16,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/sim"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/report"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -58,7 +59,7 @@ func TestAFileWithMissedMinutesMeasuresTheCapacity(t *testing.T) {
 			o.Autoscaler.PeakUtilization = &stated
 		}
 		var out bytes.Buffer
-		var r report.Report
+		var r comparison.Report
 		if err := report.Run(t.Context(), o, cli.Console{Out: &out, Log: io.Discard}); err != nil {
 			t.Fatal(err)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/client"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/internal/startup"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -42,13 +43,13 @@ func fromStore(ctx context.Context, o *cli.UsageOptions, hpas *manifests.File, c
 	if err != nil {
 		return nil, fmt.Errorf("store %s: %w", o.Store, err)
 	}
-	in := &input{Source: "store " + o.Store, To: snapshot.Head.Manifest.To.UTC().Truncate(day)}
+	in := &input{Input: comparison.Input{Source: "store " + o.Store, To: snapshot.Head.Manifest.To.UTC().Truncate(day)}}
 	in.From = in.To.Add(-time.Duration(o.Days) * day)
 	if first := snapshot.Head.Manifest.From.UTC().Truncate(day); first.After(in.From) {
 		in.From = first
 	}
 	if !in.From.Before(in.To) {
-		return nil, tooShort(in)
+		return nil, comparison.TooShort(&in.Input)
 	}
 	ids, err := snapshot.Components(ctx, in.From, in.To)
 	if err != nil {
@@ -105,7 +106,7 @@ func (in *input) stored(ctx context.Context, from *samples.Snapshot, ids []schem
 	for i := range histories {
 		h := &histories[i]
 		id := h.Component
-		w := &workload{ID: id, Name: id.String(), Requests: h.Requests, named: true}
+		w := &workload{Subject: comparison.Subject{ID: id, Name: id.String(), Requests: h.Requests}, named: true}
 		in.Workloads = append(in.Workloads, w)
 		var setup *schemas.Setup
 		if k, ok := slices.BinarySearchFunc(scaled, id, func(s samples.Scaled, id schemas.ComponentID) int { return s.Component.Compare(id) }); ok {
@@ -157,7 +158,7 @@ func (in *input) fill(values *[]float32, buckets *schemas.Series, readings []flo
 	if buckets == nil {
 		return
 	}
-	to, learned := in.known(values), int(week/time.Minute)
+	to, learned := in.known(values), int(comparison.Week/time.Minute)
 	for m := range to {
 		v := math.NaN()
 		if len(readings) > 0 {

@@ -2,17 +2,12 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"math"
-	"slices"
-	"strings"
 	"time"
 
-	"github.com/self-scaling/self-scaling/autoscaler/hpa"
-	"github.com/self-scaling/self-scaling/autoscaler/replicas"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/controller/cluster"
-	"github.com/self-scaling/self-scaling/forecast/calendar"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -20,51 +15,19 @@ const day = 24 * time.Hour
 
 // input is what a report is made from.
 type input struct {
-	// Source names the file or the server.
-	Source string
+	comparison.Input
 	// Origin tells the source from all others that the user may ask: the server, the cluster that
 	// it is in, the labels of its series, and the login.
-	Origin string
-	// From and To limit the usage. Both are UTC midnights.
-	From, To  time.Time
+	Origin    string
 	Workloads []*workload
-	// Notes say what is assumed.
-	Notes []string
 	// unmeasured says why the containers of pods could not be read.
 	unmeasured error
 }
 
-// workload is a workload with its autoscaler and its usage.
+// workload is a workload with its usage, and with the objects that it was read from.
 type workload struct {
-	ID schemas.ComponentID
-	// Namespace and Name are those of the workload, for people.
-	Namespace, Name string
-	// Autoscaler is its kind and name, or "" where it is only described.
-	Autoscaler               string
-	MinReplicas, MaxReplicas int32
-	// Targets has the target utilization of each resource that the autoscaler scales on.
-	Targets map[schemas.Resource]float64
-	// Container is the one that targets, requests and usage are of, or "" for whole pods.
-	Container string
-	Behavior  *hpa.Behavior
-	// Requests are those of a pod, and LeadTime is the time that one needs to be Ready.
-	Requests schemas.Requests
-	LeadTime time.Duration
-	// CPULimit is that of a pod in cores, 0 for none. Capped means that CPU is what the pods have
-	// used, as in a file, and not yet their demand.
-	CPULimit float64
-	Capped   bool
-	// step is the time between two rows of its file, or 0.
-	step time.Duration
-	// capacity is the capacity of a pod that the user states, in percent of its request, or nil.
-	capacity *int32
-	// Triggers are its other metrics, or nil. Stated is what the user says about their load.
-	Triggers *schemas.Triggers
-	Stated   schemas.Settings
-	problem  string // of its query
-	// sloProblem is that of its SLO, and evidence what that has shown, or nil.
-	sloProblem string
-	evidence   *schemas.Evidence
+	comparison.Subject
+	problem string // of the query of its load
 	// scaler is the autoscaler, if it was read from an object, and ref its workload.
 	scaler *cluster.Description
 	ref    cluster.Ref
@@ -74,21 +37,23 @@ type workload struct {
 	// rules are those of its cluster, or nil if they are not known.
 	rules *manifests.Rules
 	// unit is that of [manifests.Autoscaler], or 0.
-	unit     float64
-	calendar calendar.Calendar
+	unit float64
 	footprint
-	// Left explains why the workload cannot be replayed. It is otherwise "".
-	Left string
-	// CPU, Memory, Replicas and Ready have a value for each minute since the start of the input. NaN
-	// is unknown. They are nil where nothing is known.
-	CPU, Memory, Replicas, Ready []float32
-	// Load, Backlog, StartCPU and Missed are the same for those of [schemas.Sample].
-	Load, Backlog, StartCPU, Missed []float32
-	starts                          []start
 }
 
-// label is the name in the table.
-func (w *workload) label() string { return strings.TrimPrefix(w.Namespace+"/"+w.Name, "/") }
+// complete gives the subject what a replay needs to know of the objects, once all of them are read.
+func (w *workload) complete() {
+	w.Absolute = w.scaler != nil && w.scaler.Absolute
+	w.KnowsBudgets = w.rules != nil
+	w.FewestPods, _ = cmp.Or(w.rules, &manifests.Rules{}).FewestPods(w.Namespace, w.object)
+	w.Sizer = w.size
+	switch {
+	case w.problem != "":
+		w.WhyNoLoad = "--load: " + w.problem
+	case w.scaler != nil && w.scaler.Metrics != nil:
+		w.WhyNoLoad = "it also scales on " + w.scaler.MetricName() + ", whose past is not known"
+	}
+}
 
 // component returns the name that an installation gives the workload, and whether that is known.
 func (w *workload) component() (id schemas.ComponentID, known bool) {
@@ -100,38 +65,9 @@ func (w *workload) component() (id schemas.ComponentID, known bool) {
 	return id, w.named
 }
 
-// settings describes the autoscaler in a few words, such as "3-40 at 70 % cpu".
-func (w *workload) settings() string {
-	out := fmt.Sprintf("%d-%d", w.MinReplicas, w.MaxReplicas)
-	for _, r := range schemas.PodResources() {
-		if u, ok := w.Targets[r]; ok {
-			out += fmt.Sprintf(" at %.0f %% %s", 100*u, r)
-		}
-	}
-	if t := w.Triggers; t != nil && t.Target > 0 {
-		out += " at a load of " + replicas.Quantity(schemas.Custom, t.Target)
-	}
-	if t := w.Triggers; t != nil && t.Queue > 0 {
-		out += " at " + replicas.Quantity(schemas.Custom, t.Queue) + " waiting"
-	}
-	return out
-}
-
 // wantsMemory reports whether the autoscaler scales on memory. Its usage otherwise plays no part.
 func (w *workload) wantsMemory() bool {
 	return w.Targets[schemas.Memory] > 0
-}
-
-// check sets Left if the workload cannot be replayed.
-func (w *workload) check() {
-	if w.Left != "" {
-		return
-	}
-	if _, err := w.describe(time.Time{}); err != nil {
-		w.Left = w.explained(err)
-	} else if w.Stated.Load != nil && !slices.ContainsFunc(w.Load, func(v float32) bool { return v > 0 }) {
-		w.Left = "its load is always 0: check the labels of the query, and that each range is longer than two scrape intervals"
-	}
 }
 
 // add takes the usage of a bucket. A bucket without single readings has its mean in each
@@ -173,8 +109,8 @@ func (w *workload) add(in *input, s *schemas.Sample, step time.Duration) {
 	}
 	if s.Scaling != nil {
 		w.CPULimit, w.problem = s.Scaling.Setup.CPULimit, s.Scaling.Setup.LoadProblem
-		if !w.sloFailed() {
-			w.sloProblem = s.Scaling.Setup.SLOProblem
+		if !w.SLOFailed() {
+			w.SLOProblem = s.Scaling.Setup.SLOProblem
 		}
 		w.noteStart(first, &s.Scaling.Setup)
 		in.count(&w.Replicas, first, s.Scaling.Pods)

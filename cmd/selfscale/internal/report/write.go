@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
 	"github.com/self-scaling/self-scaling/controller/cluster"
 	"github.com/self-scaling/self-scaling/schemas"
@@ -43,7 +44,7 @@ func writable(o *cli.ReportOptions) error {
 
 // writeFiles writes the advice into a folder: a ScalingPolicy for each service, and a patch for
 // each object that should change. It returns the number of both.
-func (r *Report) writeFiles(folder, protection string, budget *int32) (policies, patches int, err error) {
+func (r *result) writeFiles(folder, protection string, budget *int32) (policies, patches int, err error) {
 	out, err := output.Open(folder)
 	if err != nil {
 		return 0, 0, err
@@ -52,8 +53,8 @@ func (r *Report) writeFiles(folder, protection string, budget *int32) (policies,
 	var unfinished []string
 	type service struct{ namespace, name string }
 	services, comments := map[service][]v1alpha1.ComponentSettings{}, map[service]string{}
-	for i := range r.Workloads {
-		w := &r.Workloads[i]
+	for i := range r.rows {
+		w := &r.rows[i]
 		all, _ := w.patches()
 		patches += len(all)
 		for name, text := range w.patchFiles(all, folder) {
@@ -79,7 +80,7 @@ func (r *Report) writeFiles(folder, protection string, budget *int32) (policies,
 			comments[s] += fmt.Sprintf("# %s: %s.\n", id.Component, text)
 		}
 		if missing != nil {
-			unfinished = append(unfinished, w.of.label())
+			unfinished = append(unfinished, w.of.Label())
 		}
 	}
 	for s, components := range services {
@@ -92,14 +93,14 @@ func (r *Report) writeFiles(folder, protection string, budget *int32) (policies,
 		}
 	}
 	if unfinished != nil {
-		r.Notes = append(r.Notes, fmt.Sprintf("Warning: the policy of %s needs a query, or names that the labels of its pods decide. The comments at its top say what to check.", someOf(unfinished)))
+		r.Notes = append(r.Notes, fmt.Sprintf("Warning: the policy of %s needs a query, or names that the labels of its pods decide. The comments at its top say what to check.", comparison.SomeOf(unfinished)))
 	}
 	return len(services), patches, out.Commit()
 }
 
 // policy returns the name that an installation gives the workload, the settings that it was replayed with,
 // and what people must add or check.
-func (w *Workload) policy() (id schemas.ComponentID, settings schemas.Settings, missing []string) {
+func (w *row) policy() (id schemas.ComponentID, settings schemas.Settings, missing []string) {
 	of := w.of
 	id, known := of.component()
 	if !known {
@@ -114,8 +115,8 @@ func (w *Workload) policy() (id schemas.ComponentID, settings schemas.Settings, 
 	if of.queued() && settings.Load == nil {
 		missing = append(missing, "it gets no floor from its queue until you add load: with the Prometheus query for the work that arrives each second, or pass that with --load")
 	}
-	settings.Mode, settings.PeakUtilization = ptr.To(schemas.Auto), of.capacity
-	if settings.SLO = of.Stated.SLO; settings.SLO == nil && of.evidence != nil {
+	settings.Mode, settings.PeakUtilization = ptr.To(schemas.Auto), of.Capacity
+	if settings.SLO = of.Stated.SLO; settings.SLO == nil && of.Evidence != nil {
 		missing = append(missing, "its capacity was measured by the column slo_missed: add slo with the Prometheus query for that column")
 	}
 	if w.Advice.Apply {

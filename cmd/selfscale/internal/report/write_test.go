@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/comparison"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/report"
 	"github.com/self-scaling/self-scaling/schemas"
 )
@@ -51,7 +52,7 @@ const (
 
 // written is a report with the files of its --write.
 type written struct {
-	report.Workload
+	comparison.Workload
 	said  string
 	files map[string]string
 }
@@ -64,7 +65,7 @@ func write(t *testing.T, o cli.ReportOptions, manifests ...string) written {
 	}
 	o.Write, o.Output, o.Days, o.Protection = filepath.Join(t.TempDir(), "advice"), cli.JSONOutput, 14, "balanced"
 	var out, log strings.Builder
-	var r report.Report
+	var r comparison.Report
 	if err := report.Run(t.Context(), o, cli.Console{Out: &out, Log: &log}); err != nil {
 		t.Fatal(err)
 	}

@@ -1,12 +1,10 @@
-package report
+package comparison
 
 import (
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 )
 
 const (
@@ -52,7 +50,7 @@ func (r *Report) bargains() (lines []string) {
 			return nil
 		}
 		rule := map[string]string{"bursty": "over", "steady": "up to"}[kind]
-		lines = append(lines, fmt.Sprintf("As recommended, for %s (%s %d bad minutes a week): %s.", counted(n, kind+" workload", kind+" workloads"), rule, calm, part.compared(&part.Total.Recommended)))
+		lines = append(lines, fmt.Sprintf("As recommended, for %s (%s %d bad minutes a week): %s.", Counted(n, kind+" workload", kind+" workloads"), rule, calm, part.compared(&part.Total.Recommended)))
 	}
 	return lines
 }
@@ -64,7 +62,7 @@ func (r *Report) withheld() (notes []string) {
 	for i := range r.Workloads {
 		for _, text := range r.Workloads[i].Withheld {
 			sentences := strings.Split(text, ". ")
-			note := fmt.Sprintf("Not recommended yet for %s: %s.", r.Workloads[i].of.label(), sentences[0])
+			note := fmt.Sprintf("Not recommended yet for %s: %s.", r.Workloads[i].of.Label(), sentences[0])
 			for _, remedy := range sentences[1:] {
 				if !said[remedy] {
 					note += " " + remedy + "."
@@ -84,7 +82,7 @@ func (r *Report) withheld() (notes []string) {
 func (r *Report) instead() (notes []string) {
 	for i := range r.Workloads {
 		if w := &r.Workloads[i]; w.saving != nil && w.saving.Instead != "" && len(notes) < maxRows {
-			notes = append(notes, fmt.Sprintf("For %s, there is another way: %s.", w.of.label(), w.saving.Instead))
+			notes = append(notes, fmt.Sprintf("For %s, there is another way: %s.", w.of.Label(), w.saving.Instead))
 		}
 	}
 	return notes
@@ -95,36 +93,13 @@ func (r *Report) notLowered(offPeakMin int32) []string {
 	var names []string
 	for i := range r.Workloads {
 		if w := &r.Workloads[i]; !w.Advice.Skipped && offPeakMin > 0 && offPeakMin >= w.MinReplicas {
-			names = append(names, w.of.label())
+			names = append(names, w.of.Label())
 		}
 	}
 	if names == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("--off-peak-min %d is not below the minReplicas of %s, so no lower minimum was tried there. Without the flag, the report looks for one.", offPeakMin, someOf(names))}
-}
-
-// unpatched returns the notes on the recommendations that can have no patch.
-func (r *Report) unpatched() (notes []string) {
-	var names, old []string
-	for i := range r.Workloads {
-		w := &r.Workloads[i]
-		patches, whole := w.patches()
-		if !whole {
-			names = append(names, w.of.label())
-		}
-		if version := oldVersion(patches); version != "" {
-			old = append(old, w.of.label()+" ("+version+")")
-		}
-	}
-	if old != nil {
-		notes = append(notes, "--write has no patch for the manifests of "+someOf(old)+", because that API version lacks a field. Convert the HPA to autoscaling/v2, and run the report again.")
-	}
-	if names == nil {
-		return notes
-	}
-	return append(notes, fmt.Sprintf("--write has no patch for a change to %s. A patch needs the object that it changes, and that object must not be managed by a Kubernetes operator. "+
-		"Pass the autoscaler and its workload with --hpa, such as the output of `%s`.", someOf(names), manifests.Export))
+	return []string{fmt.Sprintf("--off-peak-min %d is not below the minReplicas of %s, so no lower minimum was tried there. Without the flag, the report looks for one.", offPeakMin, SomeOf(names))}
 }
 
 // caveats returns the notes on the capacities that were taken, and on replays that miss.
@@ -139,67 +114,67 @@ func (r *Report) caveats() []string {
 			if w.Load == nil {
 				capacity = "a CPU usage of " + capacity
 			}
-			taken[capacity] = append(taken[capacity], w.of.label())
+			taken[capacity] = append(taken[capacity], w.of.Label())
 		}
 		if w.condition != "" {
-			conditions[w.condition] = append(conditions[w.condition], w.of.label())
+			conditions[w.condition] = append(conditions[w.condition], w.of.Label())
 		}
 		if w.AtLeast {
-			limited = append(limited, w.of.label())
+			limited = append(limited, w.of.Label())
 		}
 		if w.saving != nil && w.saving.Coarse {
-			coarse = append(coarse, w.of.label())
+			coarse = append(coarse, w.of.Label())
 		}
 		if w.saving != nil && w.saving.LargerBudget != nil {
-			overBudget, enough = append(overBudget, w.of.label()), max(enough, w.saving.LargerBudget.To)
+			overBudget, enough = append(overBudget, w.of.Label()), max(enough, w.saving.LargerBudget.To)
 		}
-		if w.Advice.MinReplicas > 0 && w.of.rules == nil {
-			lowered = append(lowered, w.of.label())
+		if w.Advice.MinReplicas > 0 && !w.of.KnowsBudgets {
+			lowered = append(lowered, w.of.Label())
 		}
 		if w.Advice.OffPeakMinReplicas > 0 {
-			offPeak = append(offPeak, w.of.label())
+			offPeak = append(offPeak, w.of.Label())
 		}
 		if w.misses() {
-			missed = append(missed, w.of.label())
+			missed = append(missed, w.of.Label())
 		}
 	}
 	for _, capacity := range slices.Sorted(maps.Keys(taken)) {
 		pod := "A pod"
 		if len(taken) > 1 {
-			pod += " of " + someOf(taken[capacity])
+			pod += " of " + SomeOf(taken[capacity])
 		}
 		notes = append(notes, fmt.Sprintf("%s is assumed to serve %s.", pod, capacity))
 	}
-	if len(notes) > 0 && r.Workloads[0].of.capacity == nil && slices.ContainsFunc(r.Workloads, func(w Workload) bool { return w.CapacityPercent > 0 }) {
+	if len(notes) > 0 && r.Workloads[0].of.Capacity == nil && slices.ContainsFunc(r.Workloads, func(w Workload) bool { return w.CapacityPercent > 0 }) {
 		notes[len(notes)-1] += " To state another capacity, use selfscale report --peak-percent."
 	}
 	for _, condition := range slices.Sorted(maps.Keys(conditions)) {
-		notes = append(notes, fmt.Sprintf("--tuning apply would raise the target of %s. Its total holds only %s.", someOf(conditions[condition]), condition))
+		notes = append(notes, fmt.Sprintf("--tuning apply would raise the target of %s. Its total holds only %s.", SomeOf(conditions[condition]), condition))
 	}
 	if len(limited) > 0 {
-		notes = append(notes, fmt.Sprintf("A CPU limit or a saturated thread hides how high the peaks of %s are. Floors that cover them cost at least what is shown, and at most their budget.", someOf(limited)))
+		notes = append(notes, fmt.Sprintf("A CPU limit or a saturated thread hides how high the peaks of %s are. Floors that cover them cost at least what is shown, and at most their budget.", SomeOf(limited)))
 	}
 	if len(overBudget) > 0 {
-		notes = append(notes, fmt.Sprintf("The budget limits the floors of %s. To see the results of a larger budget, run selfscale report --budget %.0f.", someOf(overBudget), 100*enough))
+		notes = append(notes, fmt.Sprintf("The budget limits the floors of %s. To see the results of a larger budget, run selfscale report --budget %.0f.", SomeOf(overBudget), 100*enough))
 	}
 	if len(coarse) > 0 {
-		notes = append(notes, fmt.Sprintf("The usage of %s is not measured every minute, so the simulation has no real-time floors.", someOf(coarse)))
+		notes = append(notes, fmt.Sprintf("The usage of %s is not measured every minute, so the simulation has no real-time floors.", SomeOf(coarse)))
 	}
 	if len(lowered) > 0 {
-		notes = append(notes, fmt.Sprintf("The PodDisruptionBudgets of %s are not known. Keep minReplicas above their minAvailable, or no node can be drained at night.", someOf(lowered)))
+		notes = append(notes, fmt.Sprintf("The PodDisruptionBudgets of %s are not known. Keep minReplicas above their minAvailable, or no node can be drained at night.", SomeOf(lowered)))
 	}
 	if len(offPeak) > 0 {
 		notes = append(notes, fmt.Sprintf("With offPeakMinReplicas, self-scaling lowers the minReplicas of %s in quiet hours. If every part of self-scaling is gone at night, "+
-			"the HPA scales from the lowered minimum until a deployment or selfscale release. A tool that corrects drift must ignore minReplicas.", someOf(offPeak)))
+			"the HPA scales from the lowered minimum until a deployment or selfscale release. A tool that corrects drift must ignore minReplicas.", SomeOf(offPeak)))
 	}
 	if len(missed) > 0 {
-		notes = append(notes, fmt.Sprintf("Warning: the simulated number of pods differs from the real one for %s. The requests or the autoscaler may have changed, or something else sets the replicas.", someOf(missed)))
+		notes = append(notes, fmt.Sprintf("Warning: the simulated number of pods differs from the real one for %s. The requests or the autoscaler may have changed, or something else sets the replicas.", SomeOf(missed)))
 	}
 	return notes
 }
 
-// someOf names the first few of some workloads.
-func someOf(names []string) string {
+// SomeOf names the first few of some workloads.
+func SomeOf(names []string) string {
 	if len(names) > 3 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:2], ", "), len(names)-2)
 	}

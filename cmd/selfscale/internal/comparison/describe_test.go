@@ -1,4 +1,4 @@
-package report
+package comparison
 
 import (
 	"slices"
@@ -16,7 +16,7 @@ func TestUsageAtTheLimitIsLessThanTheDemand(t *testing.T) {
 
 func TestAReplayThatMissesIsMarked(t *testing.T) {
 	for match, want := range map[int]bool{28: true, 96: false} {
-		r := Report{Workloads: []Workload{{Match: &match, of: &workload{Name: "web"}}}}
+		r := Report{Workloads: []Workload{{Match: &match, of: &Subject{Name: "web"}}}}
 		if row, notes := strings.Join(r.Workloads[0].verdicts(), "; "), r.caveats(); strings.Contains(row, "doubtful") != want || (len(notes) > 0) != want {
 			t.Errorf("a match of %d %% gives %q and %q", match, row, notes)
 		}

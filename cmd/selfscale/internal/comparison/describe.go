@@ -1,21 +1,19 @@
-package report
+package comparison
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/savings"
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // describe returns the workload for a replay, or says why there can be none.
-func (w *workload) describe(start time.Time) (*savings.Workload, error) {
-	policy := w.policy()
-	(&schemas.Settings{PeakUtilization: w.capacity}).Overlay(&policy)
+func (w *Subject) describe(start time.Time) (*savings.Workload, error) {
+	policy := w.Policy()
+	(&schemas.Settings{PeakUtilization: w.Capacity}).Overlay(&policy)
 	measured := w.measuredPolicy()
 	policy.SLOCapacity, policy.SLOCapacityFrom = measured.SLOCapacity, measured.SLOCapacityFrom
 	usage := replay.Usage{Start: start, CPU: widen(w.CPU), Memory: widen(w.Memory), Pods: widen(w.Replicas), Ready: widen(w.Ready), Load: widen(w.Load), Backlog: widen(w.Backlog)}
@@ -31,19 +29,18 @@ func (w *workload) describe(start time.Time) (*savings.Workload, error) {
 	if w.Capped {
 		uncap(described.Demand[schemas.CPU].Values, usage.Pods, w.CPULimit, described.StartUp)
 	}
-	fewest, _ := cmp.Or(w.rules, &manifests.Rules{}).FewestPods(w.Namespace, w.object)
 	return &savings.Workload{
-		FewestReplicas: fewest, Evidence: w.evidence,
-		Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Step: w.step, Calendar: w.calendar,
-		KeepsTarget: w.Container != "" || w.scaler != nil && w.scaler.Absolute,
+		FewestReplicas: w.FewestPods, Evidence: w.Evidence,
+		Workload: *described, Replicas: replay.Trace{Start: start, Values: usage.Pods}, Step: w.Step, Calendar: w.Calendar,
+		KeepsTarget: w.Container != "" || w.Absolute,
 		Live:        described.Load() != schemas.CPU || !strings.HasPrefix(w.Autoscaler, "ScaledObject/"),
 	}, nil
 }
 
-// replayed returns a workload that has passed its check, for a replay.
-func (w *workload) replayed(start time.Time) *savings.Workload {
+// Replayed returns a workload that has passed its check, for a replay.
+func (w *Subject) Replayed(start time.Time) *savings.Workload {
 	out, _ := w.describe(start)
-	if w.measureCapacity(out); w.evidence != nil {
+	if w.measureCapacity(out); w.Evidence != nil {
 		out, _ = w.describe(start)
 	}
 	return out

@@ -1,4 +1,4 @@
-package report
+package comparison
 
 import (
 	"bytes"
@@ -52,8 +52,8 @@ type morning struct {
 	BadAdvised int `json:"badAdvised"`
 }
 
-// writeHTML writes the report as one page.
-func (r *Report) writeHTML(w io.Writer) error {
+// WriteHTML writes the report as one page.
+func (r *Report) WriteHTML(w io.Writer) error {
 	script, style, err := web.Chart()
 	if err != nil {
 		return schemas.WithCode(schemas.CodeInternal, err)
@@ -64,7 +64,7 @@ func (r *Report) writeHTML(w io.Writer) error {
 		if i < maxMornings {
 			p.Mornings = append(p.Mornings, drawn(w))
 		} else {
-			p.Mornings = append(p.Mornings, morning{Settings: w.of.settings(), Label: w.of.label()})
+			p.Mornings = append(p.Mornings, morning{Settings: w.of.settings(), Label: w.of.Label()})
 		}
 	}
 	var data bytes.Buffer
@@ -76,7 +76,7 @@ func (r *Report) writeHTML(w io.Writer) error {
 }
 
 func drawn(w *Workload) morning {
-	out := morning{Settings: w.of.settings(), Label: w.of.label()}
+	out := morning{Settings: w.of.settings(), Label: w.of.Label()}
 	if w.saving == nil || len(w.saving.Morning.Need) == 0 {
 		return out
 	}

@@ -1,4 +1,4 @@
-package report
+package comparison
 
 import (
 	"context"
@@ -43,7 +43,7 @@ func (o *Outcomes) comparedRuns() comparedRuns {
 	return comparedRuns{comparedRun{o.Today.BadMinutes, o.Today.ReplicaHours}, comparedRun{o.SelfScaling.BadMinutes, o.SelfScaling.ReplicaHours}}
 }
 
-func (r *Report) demoSummary(relMAE map[*workload]*float64) *demoSummary {
+func (r *Report) demoSummary(relMAE map[*Subject]*float64) *demoSummary {
 	s := &demoSummary{Report: r}
 	s.Total.Outcomes, s.Total.comparedRuns = r.Total, r.Total.comparedRuns()
 	for i := range r.Workloads {
@@ -54,10 +54,10 @@ func (r *Report) demoSummary(relMAE map[*workload]*float64) *demoSummary {
 }
 
 // forecastErrors tests forecasts of a day of CPU usage, one for each day after the first week. It needs
-// the usage that [judge] lets go of. A workload that allows no forecast is absent.
-func forecastErrors(ctx context.Context, in *input) map[*workload]*float64 {
-	out := map[*workload]*float64{}
-	for _, w := range in.Workloads {
+// the usage that [Judge] lets go of. A workload that allows no forecast is absent.
+func forecastErrors(ctx context.Context, in *Input, subjects []*Subject) map[*Subject]*float64 {
+	out := map[*Subject]*float64{}
+	for _, w := range subjects {
 		series := forecast.Series{Step: schemas.DefaultStep}
 		for bucket := range slices.Chunk(w.CPU, int(schemas.DefaultStep/time.Minute)) {
 			sum := 0.0
@@ -66,7 +66,7 @@ func forecastErrors(ctx context.Context, in *input) map[*workload]*float64 {
 			}
 			series.Values = append(series.Values, sum/float64(len(bucket)))
 		}
-		tested, err := series.Backtest(ctx, schemas.DefaultHorizon, int((in.To.Sub(in.From)-week)/day))
+		tested, err := series.Backtest(ctx, schemas.DefaultHorizon, int((in.To.Sub(in.From)-Week)/day))
 		if err != nil {
 			continue
 		}

@@ -1,4 +1,4 @@
-package cli_test
+package terminal_test
 
 import (
 	"strings"
@@ -6,14 +6,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/terminal"
 )
 
 func TestTable(t *testing.T) {
-	tb := cli.NewTable(
-		cli.Left("component"),
-		cli.Right("floor\nnow"),
-		cli.Left("note"),
+	tb := terminal.NewTable(
+		terminal.Left("component"),
+		terminal.Right("floor\nnow"),
+		terminal.Left("note"),
 	)
 	tb.Row("shop/cart", "12", "raised")
 	tb.Row("shop/für-alle", "3")
@@ -39,13 +39,13 @@ func TestTable(t *testing.T) {
 
 func TestEmptyTableIsItsHeading(t *testing.T) {
 	var got strings.Builder
-	if err := cli.NewTable(cli.Left("a"), cli.Left("b")).Print(&got); err != nil || got.String() != "a  b\n" {
+	if err := terminal.NewTable(terminal.Left("a"), terminal.Left("b")).Print(&got); err != nil || got.String() != "a  b\n" {
 		t.Errorf("table is %q, %v", got.String(), err)
 	}
 }
 
 func TestATableFitsATerminal(t *testing.T) {
-	tb := cli.NewTable(cli.Left("NAME"), cli.Wide(cli.Left("RUN")), cli.Left("MESSAGE"))
+	tb := terminal.NewTable(terminal.Left("NAME"), terminal.Wide(terminal.Left("RUN")), terminal.Left("MESSAGE"))
 	tb.Row("web", "cycle-1", "für später, and `selfscale doctor --namespace shop` says why")
 	tb.Row("db", "cycle-2", "short")
 	tb.Narrow(30)
@@ -70,7 +70,7 @@ func TestAWatchedTablePrintsWhatIsNew(t *testing.T) {
 	var got strings.Builder
 	seen := map[string]bool{}
 	for _, floor := range []string{"2", "2", "3"} {
-		tb := cli.NewTable(cli.Left("NAME"), cli.Right("FLOOR"))
+		tb := terminal.NewTable(terminal.Left("NAME"), terminal.Right("FLOOR"))
 		tb.Row("web", floor)
 		tb.Row("db", "1")
 		tb.Narrow(80)
@@ -84,9 +84,9 @@ func TestAWatchedTablePrintsWhatIsNew(t *testing.T) {
 }
 
 func TestATableWithPairsAndLongTexts(t *testing.T) {
-	columns := append([]cli.Column{cli.Left("workload")}, cli.Pair("today", cli.Right("bad"), cli.Right("cost"))...)
-	columns = append(append(columns, cli.Pair("with all of it", cli.Right("bad"), cli.Right("cost"))...), cli.Left("advice"))
-	tb := cli.NewTable(columns...)
+	columns := append([]terminal.Column{terminal.Left("workload")}, terminal.Pair("today", terminal.Right("bad"), terminal.Right("cost"))...)
+	columns = append(append(columns, terminal.Pair("with all of it", terminal.Right("bad"), terminal.Right("cost"))...), terminal.Left("advice"))
+	tb := terminal.NewTable(columns...)
 	tb.Row("web", "212", "10", "3", "same", "für später, and now")
 	tb.Row("db", "1", "2", "3", "4", "unbreakable-text")
 	tb.Rule()

@@ -1,7 +1,9 @@
-// Package report answers what self-scaling would have saved the workloads of a cluster or of a
-// file. The arithmetic is that of package savings. This package reads the usage and the
-// autoscalers, and writes the answer.
-package report
+// Package comparison simulates workloads with and without self-scaling, and writes the result as a table,
+// as CSV or as a page. The arithmetic is that of package savings.
+//
+// The demo consists of this package, so it must import nothing that takes long to compile. Whatever reads a
+// cluster, a manifest or a store belongs in package report.
+package comparison
 
 import (
 	"cmp"
@@ -17,88 +19,9 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/savings"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/manifests"
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
-	"github.com/self-scaling/self-scaling/forecast/calendar"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/terminal"
 	"github.com/self-scaling/self-scaling/schemas"
 )
-
-// Run is selfscale report.
-func Run(ctx context.Context, o cli.ReportOptions, c cli.Console) error {
-	if err := writable(&o); err != nil {
-		return err
-	}
-	in, err := read(ctx, &o.UsageOptions, c)
-	if err != nil {
-		return err
-	}
-	if o.Prices.GPUHour > 0 && in.unmeasured != nil {
-		return fmt.Errorf("--price-gpu-hour needs the requests of containers: %w", in.unmeasured)
-	}
-	r, err := judge(ctx, in, &o, c)
-	if err != nil {
-		return err
-	}
-	r.Notes = append(r.Notes, r.unpatched()...)
-	if o.Out != "" {
-		if err := output.File("report", o.Out, r.writeHTML); err != nil {
-			return err
-		}
-	}
-	var said []string
-	if o.Write != "" {
-		policies, patches, err := r.writeFiles(o.Write, o.Protection, o.Budget)
-		if err != nil {
-			return err
-		}
-		text := fmt.Sprintf("%s has %s and %s.", o.Write, counted(policies, "ScalingPolicy", "ScalingPolicies"), counted(patches, "patch", "patches"))
-		if policies+patches > 0 {
-			text += " Read them before you apply them."
-		}
-		said = append(said, text)
-	}
-	if others := c.Warn(r.Notes, o.Output == cli.CSVOutput); o.Output == cli.TableOutput {
-		r.Notes = others
-	}
-	if o.Out != "" {
-		said = append(said, o.Out+" has charts of the worst six hours of each workload.")
-	}
-	return r.write(c.Out, o.Output, said)
-}
-
-func read(ctx context.Context, o *cli.UsageOptions, c cli.Console) (in *input, err error) {
-	namespace := "" // of manifests without one, as for kubectl
-	if len(o.Namespaces) == 1 && o.History == "" {
-		namespace = o.Namespaces[0]
-	}
-	hpas, err := manifests.Read(o.HPA, namespace)
-	if err != nil {
-		return nil, err
-	}
-	calendars, err := calendar.Load(o.Calendars, o.Zones)
-	if err != nil {
-		return nil, err
-	}
-	switch {
-	case o.History != "":
-		in, err = fromFile(ctx, o, hpas, c)
-	case o.Store != "":
-		in, err = fromStore(ctx, o, hpas, c)
-	default:
-		in, err = fromCluster(ctx, o, hpas, c, time.Now())
-	}
-	if err != nil {
-		return nil, err
-	}
-	for _, w := range in.Workloads {
-		w.capacity, w.calendar = o.Autoscaler.PeakUtilization, calendars.Of(w.ID.Service)
-	}
-	for _, warning := range calendars.Warnings() {
-		in.Notes = append(in.Notes, "Warning: "+warning)
-	}
-	return in, nil
-}
 
 // Report is the answer. Its JSON is that of -o json.
 type Report struct {
@@ -174,12 +97,15 @@ type Workload struct {
 	// there really were: one more or less, or a tenth. It is absent if that is not known.
 	Match *int `json:"match,omitempty"`
 
-	of     *workload
+	of     *Subject
 	saving *savings.Saving
 	// borrows says that tuning: apply can set its target and window. Condition is that of the highest such target, or "".
 	borrows   bool
 	condition string
 }
+
+// Subject returns the workload that the row is about.
+func (w *Workload) Subject() *Subject { return w.of }
 
 // Advice says what to change.
 type Advice struct {
@@ -203,40 +129,51 @@ type Advice struct {
 	Skipped bool `json:"skipped,omitempty"`
 }
 
-// week is the time that a choice needs.
-const week = tuning.Days * day
+// Week is the time that a choice needs.
+const Week = tuning.Days * day
 
-// tooShort returns the error for usage of less than three days.
-func tooShort(in *input) error {
+// TooShort returns the error for usage of less than three days.
+func TooShort(in *Input) error {
 	return schemas.Errorf(schemas.CodeInvalidData, "%s: the usage must cover at least 3 whole days (UTC), and better %d, but covers %d", in.Source, 2*tuning.Days, in.To.Sub(in.From)/day)
 }
 
-// judged returns the first day that is judged. The week before it is only learned from.
-func (in *input) judged() (time.Time, error) {
-	from := in.From.Add(week)
+// Judged returns the first day that is judged. The week before it is only learned from.
+func (in *Input) Judged() (time.Time, error) {
+	from := in.From.Add(Week)
 	if !from.Before(in.To) {
 		// Without a week before it, a day has the floors of a new installation.
 		from = in.From.Add(2 * day)
 		in.Notes = append(in.Notes, "The nightly tuning needs a week of usage. Days before that are simulated with the default quantile and your present CPU target.")
 	}
 	if !from.Before(in.To) {
-		return from, tooShort(in)
+		return from, TooShort(in)
 	}
 	return from, nil
 }
 
-// judge replays all workloads, as many at a time as there are processors.
-func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) (*Report, error) {
-	from, err := in.judged()
+// Options are the settings that all workloads are replayed with.
+type Options struct {
+	// Protection is the price of a minute with too few pods, as in a policy.
+	Protection string
+	// Budget is that of a policy, in percent. It is nil for the default.
+	Budget *int32
+	// OffPeakMin is the offPeakMinReplicas to try instead of a lower minReplicas, or 0.
+	OffPeakMin int32
+	Prices     Prices
+}
+
+// Judge replays all workloads, as many at a time as there are processors.
+func Judge(ctx context.Context, in *Input, subjects []*Subject, o *Options, c terminal.Console) (*Report, error) {
+	from, err := in.Judged()
 	if err != nil {
 		return nil, err
 	}
-	r := &Report{Source: in.Source, From: from, To: in.To, Priced: o.Prices.Known(), Currency: o.Prices.Currency, Workloads: make([]Workload, len(in.Workloads)), Notes: in.Notes}
-	stage := c.Progress.Stage("simulating", len(in.Workloads))
+	r := &Report{Source: in.Source, From: from, To: in.To, Priced: o.Prices.Known(), Currency: o.Prices.Currency, Workloads: make([]Workload, len(subjects)), Notes: in.Notes}
+	stage := c.Progress.Stage("simulating", len(subjects))
 	defer stage.Fail()
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
-	for i, w := range in.Workloads {
+	for i, w := range subjects {
 		g.Go(func() (err error) {
 			if err := ctx.Err(); err != nil {
 				return err
@@ -262,13 +199,13 @@ func judge(ctx context.Context, in *input, o *cli.ReportOptions, c cli.Console) 
 		}
 	}
 	if short > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("Some days are left out for %s of %d, because less than 90 %% of the usage on those days is known.", counted(short, "workload", "workloads"), replayed))
+		r.Notes = append(r.Notes, fmt.Sprintf("Some days are left out for %s of %d, because less than 90 %% of the usage on those days is known.", Counted(short, "workload", "workloads"), replayed))
 	}
 	// The largest gain comes first, and what was not replayed last.
 	slices.SortStableFunc(r.Workloads, func(a, b Workload) int {
 		return cmp.Or(
 			cmp.Compare(rank(&a), rank(&b)), cmp.Compare(b.Today.BadMinutes, a.Today.BadMinutes),
-			cmp.Compare(b.Today.ReplicaHours, a.Today.ReplicaHours), cmp.Compare(a.of.label(), b.of.label()),
+			cmp.Compare(b.Today.ReplicaHours, a.Today.ReplicaHours), cmp.Compare(a.of.Label(), b.of.Label()),
 		)
 	})
 	r.Notes = slices.Concat(r.sizes(), r.withheld(), r.instead(), r.notLowered(o.OffPeakMin), r.Notes, r.sloNotes(), r.caveats())
@@ -283,8 +220,8 @@ func rank(w *Workload) int {
 }
 
 // row replays a workload.
-func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload, error) {
-	w.check()
+func row(w *Subject, in *Input, from time.Time, o *Options) (Workload, error) {
+	w.Check()
 	out := Workload{
 		Namespace: w.Namespace, Name: w.Name, Autoscaler: w.Autoscaler, MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas,
 		Targets: map[string]int{}, of: w, Advice: Advice{Text: "not simulated: " + w.Left, Skipped: true},
@@ -295,7 +232,7 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	if w.Left != "" {
 		return out, nil
 	}
-	described := w.replayed(in.From)
+	described := w.Replayed(in.From)
 	out.SLO = w.sloStatus()
 	described.OffPeakMin = o.OffPeakMin
 	if o.Budget != nil {
@@ -306,27 +243,27 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	}
 	s, err := savings.Of(described, from, in.To, tuning.PriceOf(o.Protection))
 	if err != nil {
-		return out, schemas.Errorf(schemas.CodeOf(err), "simulate %s: %w", w.label(), err)
+		return out, schemas.Errorf(schemas.CodeOf(err), "simulate %s: %w", w.Label(), err)
 	}
-	if o.History+o.Store != "" || w.sharesGPU || w.main == "" {
-		w.gpus = o.GPUs
+	var size *savings.Size
+	if w.Sizer != nil {
+		size, err = w.Sizer(&out, described, s, from, in.To, o.Prices)
 	}
-	size, err := out.size(described, s, from, in.To, o.Prices)
 	if size != nil && err == nil {
 		err = s.Resize(size, from, in.To, tuning.PriceOf(o.Protection))
 	}
 	if err != nil {
-		return out, fmt.Errorf("simulate other sizes of %s: %w", w.label(), err)
+		return out, fmt.Errorf("simulate other sizes of %s: %w", w.Label(), err)
 	}
 	if described.Load() == schemas.Custom {
 		out.carry(described)
 	}
-	for _, values := range w.series() {
+	for _, values := range w.Series() {
 		*values = nil // there may be a thousand workloads
 	}
 	out.saving, out.Days, out.AtLeast = s, s.Days, s.Capped
-	price := podPrice(w, o.Prices)
-	out.Outcomes = Outcomes{outcome(&s.Today, price), outcome(&s.Floors, price), outcome(&s.Advised, price), outcome(&s.Tuned, price), w.resized(&s.Recommended, size, o.Prices), outcome(&s.Applied, price)}
+	price := PodPrice(w, o.Prices)
+	out.Outcomes = Outcomes{OutcomeOf(&s.Today, price), OutcomeOf(&s.Floors, price), OutcomeOf(&s.Advised, price), OutcomeOf(&s.Tuned, price), w.resized(&s.Recommended, size, o.Prices), OutcomeOf(&s.Applied, price)}
 	out.Withheld = append(out.Withheld, s.Withheld...)
 	out.borrows = described.Borrows()
 	if s.HighestTarget > 0 {
@@ -347,34 +284,35 @@ func row(w *workload, in *input, from time.Time, o *cli.ReportOptions) (Workload
 	return out, nil
 }
 
-// podPrice returns the price of a pod for an hour.
-func podPrice(w *workload, p cli.Prices) float64 {
-	return w.reserves(schemas.CPU)*p.CoreHour + w.reserves(schemas.Memory)/(1<<30)*p.GiBHour + w.gpus*p.GPUHour
+// PodPrice returns the price of a pod for an hour.
+func PodPrice(w *Subject, p Prices) float64 {
+	return w.Reserves(schemas.CPU)*p.CoreHour + w.Reserves(schemas.Memory)/(1<<30)*p.GiBHour + w.GPUs*p.GPUHour
 }
 
 // resized returns an outcome of pods with another size, which may be nil.
-func (w *workload) resized(t *replay.Totals, size *savings.Size, prices cli.Prices) Outcome {
-	pod := &workload{Requests: schemas.Requests{schemas.CPU: w.Requests[schemas.CPU], schemas.Memory: w.Requests[schemas.Memory]}, footprint: w.footprint}
+func (w *Subject) resized(t *replay.Totals, size *savings.Size, prices Prices) Outcome {
+	pod := &Subject{Requests: schemas.Requests{schemas.CPU: w.Requests[schemas.CPU], schemas.Memory: w.Requests[schemas.Memory]}, Footprint: w.Footprint}
 	for r, v := range cmp.Or(size, &savings.Size{}).Requests {
 		if pod.Requests[r] > 0 {
-			pod.Requests[r] += w.added(r, v)
+			pod.Requests[r] += w.Added(r, v)
 		}
 	}
-	out := outcome(t, podPrice(pod, prices))
+	out := OutcomeOf(t, PodPrice(pod, prices))
 	out.SizedHours = out.ReplicaHours
 	if w.Requests[schemas.CPU] > 0 {
-		out.SizedHours *= pod.reserves(schemas.CPU) / w.reserves(schemas.CPU)
+		out.SizedHours *= pod.Reserves(schemas.CPU) / w.Reserves(schemas.CPU)
 	}
 	return out
 }
 
-func outcome(t *replay.Totals, price float64) Outcome {
+// OutcomeOf returns what the totals of a replay come to, at a price for a replica-hour.
+func OutcomeOf(t *replay.Totals, price float64) Outcome {
 	cost := t.ReplicaHours() * price
-	return Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), PodStarts: t.Starts, Cost: cost, CostPerMonth: perMonth(cost, t.Minutes)}
+	return Outcome{BadMinutes: t.UnderProvisionedMinutes, ReplicaHours: t.ReplicaHours(), PodStarts: t.Starts, Cost: cost, CostPerMonth: PerMonth(cost, t.Minutes)}
 }
 
-// perMonth returns what a month costs at the rate of some minutes.
-func perMonth(cost float64, minutes int) float64 {
+// PerMonth returns what a month costs at the rate of some minutes.
+func PerMonth(cost float64, minutes int) float64 {
 	return cost * wire.Month.Minutes() / float64(max(1, minutes))
 }
 
@@ -389,7 +327,8 @@ func (o *Outcomes) add(x *Outcomes) {
 	}
 }
 
-func counted(n int, one, many string) string {
+// Counted returns a number with its noun.
+func Counted(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one
 	}

@@ -1,4 +1,4 @@
-package report
+package comparison
 
 import (
 	"bytes"
@@ -6,12 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/demo"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/recorded"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/terminal"
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
@@ -22,24 +21,24 @@ const (
 )
 
 // Demo is selfscale demo: the report on the usage that ships with the program.
-func Demo(ctx context.Context, o cli.DemoOptions, c cli.Console) error {
+func Demo(ctx context.Context, o terminal.DemoOptions, c terminal.Console) error {
 	out, err := output.Open(o.Out)
 	if err != nil {
 		return err
 	}
 	defer out.Discard()
-	in, err := recorded()
+	in, subjects, err := Recorded()
 	if err != nil {
 		return err
 	}
-	relMAE := forecastErrors(ctx, in)
-	r, err := judge(ctx, in, &cli.ReportOptions{Protection: schemas.DefaultPolicy().Protection}, c)
+	relMAE := forecastErrors(ctx, in, subjects)
+	r, err := Judge(ctx, in, subjects, &Options{Protection: schemas.DefaultPolicy().Protection}, c)
 	if err != nil {
 		return err
 	}
 	var page bytes.Buffer
 	summary, err := json.MarshalIndent(r.demoSummary(relMAE), "", "  ")
-	if err := errors.Join(err, r.writeHTML(&page)); err != nil {
+	if err := errors.Join(err, r.WriteHTML(&page)); err != nil {
 		return err
 	}
 	if err := errors.Join(out.WriteFile(summaryFile, append(summary, '\n')), out.WriteFile(pageFile, page.Bytes())); err != nil {
@@ -55,26 +54,26 @@ func Demo(ctx context.Context, o cli.DemoOptions, c cli.Console) error {
 	})
 }
 
-// recorded returns the workloads that ship with the program.
-func recorded() (*input, error) {
-	workloads, err := demo.Workloads()
+// Recorded returns the workloads that ship with the program.
+func Recorded() (*Input, []*Subject, error) {
+	workloads, err := recorded.Workloads()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	in := &input{Source: "usage recorded in Kubernetes", From: demo.ReplayStart.Add(-week), To: demo.ReplayEnd}
+	in := &Input{Source: "usage recorded in Kubernetes", From: recorded.ReplayStart.Add(-Week), To: recorded.ReplayEnd}
+	var subjects []*Subject
 	for i := range workloads {
 		x := &workloads[i]
-		w := &workload{
+		w := &Subject{
 			ID: x.Component, Name: x.Component.String(), MinReplicas: x.MinReplicas, MaxReplicas: x.MaxReplicas,
 			Targets: x.Utilization, Requests: x.Requests, LeadTime: x.StartUp,
 		}
-		usage, values := x.Demand[schemas.CPU], in.known(&w.CPU)
-		for m := range values {
-			if v := usage.At(in.From.Add(time.Duration(m) * time.Minute)); !math.IsNaN(v) {
-				values[m] = float32(v)
-			}
+		usage := x.Demand[schemas.CPU]
+		w.CPU = make([]float32, in.To.Sub(in.From)/time.Minute)
+		for m := range w.CPU {
+			w.CPU[m] = float32(usage.At(in.From.Add(time.Duration(m) * time.Minute)))
 		}
-		in.Workloads = append(in.Workloads, w)
+		subjects = append(subjects, w)
 	}
-	return in, nil
+	return in, subjects, nil
 }

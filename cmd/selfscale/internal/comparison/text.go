@@ -1,4 +1,4 @@
-package report
+package comparison
 
 import (
 	"cmp"
@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/self-scaling/self-scaling/autoscaler/replicas"
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
 	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/output"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/terminal"
 )
 
 // maxRows is the largest number of workloads in the table on the screen.
@@ -25,19 +25,19 @@ const width, settingsWidth = 100, 16
 // few is the number of minutes below which a change in percent says nothing.
 const few = 20
 
-// badMinutes explains the most important column.
-const badMinutes = "bad min: minutes in which the load was more than the Ready pods could serve"
+// BadMinutes explains the most important column.
+const BadMinutes = "bad min: minutes in which the load was more than the Ready pods could serve"
 
 // aboutColumns explains the pairs of columns that are compared with the HPA today.
 const aboutColumns = `floors only: the same HPA in mode Auto, where self-scaling raises minReplicas ahead of the load
 as recommended: the result if you follow the recommendations that the row refers to`
 
-// write writes the report in one of its forms. Only the table has the lines that are said.
-func (r *Report) write(w io.Writer, form string, said []string) error {
-	if form == cli.CSVOutput {
+// Print writes the report in one of its forms. Only the table has the lines that are said.
+func (r *Report) Print(w io.Writer, form string, said []string) error {
+	if form == terminal.CSVOutput {
 		return r.writeCSV(w)
 	}
-	if done, err := cli.WriteAnswer(w, form, r); done {
+	if done, err := terminal.WriteAnswer(w, form, r); done {
 		return err
 	}
 	return r.writeTable(w, said)
@@ -63,23 +63,23 @@ func (r *Report) writeTable(w io.Writer, said []string) error {
 	if _, err := fmt.Fprintln(w); err != nil {
 		return err
 	}
-	legend := append([]string{badMinutes, "cost: " + r.unit() + "; percentages compare with the HPA today"}, strings.Split(aboutColumns, "\n")...)
+	legend := append([]string{BadMinutes, "cost: " + r.unit() + "; percentages compare with the HPA today"}, strings.Split(aboutColumns, "\n")...)
 	return writeParagraphs(w, recommendations, legend, r.Notes, r.details(), said, r.conclusion())
 }
 
 // table returns the table of the first workloads, and a line for each recommendation that it refers to.
-func (r *Report) table() (*cli.Table, []string) {
-	columns := []cli.Column{cli.Left("workload"), cli.Left("HPA")}
+func (r *Report) table() (*terminal.Table, []string) {
+	columns := []terminal.Column{terminal.Left("workload"), terminal.Left("HPA")}
 	for _, heading := range []string{"HPA today", "floors only", "as recommended"} {
-		columns = append(columns, cli.Pair(heading, cli.Right("bad min"), cli.Right("cost"))...)
+		columns = append(columns, terminal.Pair(heading, terminal.Right("bad min"), terminal.Right("cost"))...)
 	}
-	t := cli.NewTable(append(columns, cli.Left("see"))...)
+	t := terminal.NewTable(append(columns, terminal.Left("see"))...)
 	var texts []string
 	for i := range r.Workloads[:min(len(r.Workloads), maxRows)] {
 		x := &r.Workloads[i]
 		cells := []string{"-", "-", "-", "-", "-", "-"}
 		if !x.Advice.Skipped {
-			cells = r.cells(&x.Outcomes, false)
+			cells = r.Cells(&x.Outcomes, false)
 		}
 		marks := ""
 		for _, text := range x.verdicts() {
@@ -89,13 +89,13 @@ func (r *Report) table() (*cli.Table, []string) {
 			marks += fmt.Sprintf("[%d]", 1+slices.Index(texts, text))
 		}
 		settings := strings.Split(breakLines(strings.TrimSuffix(x.of.settings(), " cpu"), settingsWidth), "\n")
-		t.Row(slices.Concat([]string{breakLines(x.of.label(), width), settings[0]}, cells, []string{marks})...)
+		t.Row(slices.Concat([]string{breakLines(x.of.Label(), width), settings[0]}, cells, []string{marks})...)
 		for _, line := range settings[1:] {
 			t.Row("", line)
 		}
 	}
 	t.Rule()
-	t.Row(append([]string{"total", ""}, r.cells(&r.Total, false)...)...)
+	t.Row(append([]string{"total", ""}, r.Cells(&r.Total, false)...)...)
 	t.Fit(width)
 	return t, r.numbered(texts)
 }
@@ -143,11 +143,11 @@ func wrapped(line, indent string) string {
 	return line[:len(line)-len(text)] + strings.ReplaceAll(breakLines(text, width-len(indent)), "\n", "\n"+indent)
 }
 
-// breakLines is [cli.WrapText], but keeps a number with its percent sign, and breaks a name that is longer than a line.
+// breakLines is [terminal.WrapText], but keeps a number with its percent sign, and breaks a name that is longer than a line.
 func breakLines(text string, most int) string {
 	const glued = "\u00a0%"
 	var lines []string
-	for line := range strings.SplitSeq(cli.WrapText(strings.ReplaceAll(text, " %", glued), most), "\n") {
+	for line := range strings.SplitSeq(terminal.WrapText(strings.ReplaceAll(text, " %", glued), most), "\n") {
 		lines = append(lines, breakName(line, most)...)
 	}
 	return strings.ReplaceAll(strings.Join(lines, "\n"), glued, " %")
@@ -300,7 +300,7 @@ func (r *Report) amount(cost float64) string {
 }
 
 // cells formats the six figures of a row. The bad minutes are compared if compare is true.
-func (r *Report) cells(o *Outcomes, compare bool) []string {
+func (r *Report) Cells(o *Outcomes, compare bool) []string {
 	out := []string{strconv.Itoa(o.Today.BadMinutes), r.amount(r.cost(&o.Today))}
 	for _, x := range []*Outcome{&o.SelfScaling, &o.Recommended} {
 		bad := strconv.Itoa(x.BadMinutes)

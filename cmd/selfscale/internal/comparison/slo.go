@@ -1,4 +1,4 @@
-package report
+package comparison
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ import (
 )
 
 // measureCapacity gives a workload with the answers of an SLO their evidence, as the nightly review would.
-func (w *workload) measureCapacity(d *savings.Workload) {
+func (w *Subject) measureCapacity(d *savings.Workload) {
 	if w.Missed == nil || d.Utilization[schemas.CPU] == 0 {
 		return
 	}
@@ -22,14 +22,14 @@ func (w *workload) measureCapacity(d *savings.Workload) {
 		Start: cpu.Start, Request: d.Requests[schemas.CPU], Idle: d.IdleCPU, CPU: cpu.Values, Ready: d.Serving.Values, Missed: widen(w.Missed),
 		Target: slices.Repeat([]float64{d.Utilization[schemas.CPU]}, len(cpu.Values)),
 	}
-	w.evidence = slo.Measure(h, nil)
+	w.Evidence = slo.Measure(h, nil)
 	if w.Ready != nil {
 		return
 	}
 	// The replicas of a file may include pods that are still starting. The reading that leaves fewer misses unexplained counts.
 	h.Ready = started(h.Ready, d.StartUp)
-	if other := slo.Measure(h, nil); other.Background < w.evidence.Background {
-		w.evidence = other
+	if other := slo.Measure(h, nil); other.Background < w.Evidence.Background {
+		w.Evidence = other
 	}
 }
 
@@ -46,33 +46,33 @@ func started(pods []float64, startUp time.Duration) []float64 {
 	return out
 }
 
-// sloFailed reports whether the query of the SLO has failed, or was refused.
-func (w *workload) sloFailed() bool {
-	return w.sloProblem != "" && !strings.Contains(w.sloProblem, "gives no value")
+// SLOFailed reports whether the query of the SLO has failed, or was refused.
+func (w *Subject) SLOFailed() bool {
+	return w.SLOProblem != "" && !strings.Contains(w.SLOProblem, "gives no value")
 }
 
 // measuredPolicy returns the policy with the capacity that follows from the evidence.
-func (w *workload) measuredPolicy() schemas.Policy {
-	p := w.policy()
-	(&schemas.Settings{PeakUtilization: w.capacity}).Overlay(&p)
+func (w *Subject) measuredPolicy() schemas.Policy {
+	p := w.Policy()
+	(&schemas.Settings{PeakUtilization: w.Capacity}).Overlay(&p)
 	p.CPUUtilization = w.Targets[schemas.CPU]
 	p.LimitCPU(w.CPULimit, w.Requests[schemas.CPU])
-	slo.SetCapacity(&p, w.evidence, 0)
+	slo.SetCapacity(&p, w.Evidence, 0)
 	return p
 }
 
 // sloStatus says what the SLO of a replayed workload has shown. It is nil if it has none.
-func (w *workload) sloStatus() *schemas.SLOStatus {
+func (w *Subject) sloStatus() *schemas.SLOStatus {
 	if w.Missed == nil && w.Stated.SLO == nil {
 		return nil
 	}
 	p := w.measuredPolicy()
-	s := &schemas.SLOStatus{Evidence: w.evidence, Message: slo.Explain(&p, w.evidence), Warning: withFlags.Replace(slo.Contradiction(&p, w.evidence))}
+	s := &schemas.SLOStatus{Evidence: w.Evidence, Message: slo.Explain(&p, w.Evidence), Warning: WithFlags.Replace(slo.Contradiction(&p, w.Evidence))}
 	switch answered := slices.ContainsFunc(w.Missed, func(v float32) bool { return v >= 0 }); {
 	case p.CPUUtilization == 0:
 		s.Message = "The SLO measures no capacity, because the workload does not scale on CPU."
-	case !answered && w.sloProblem != "", w.sloFailed():
-		s.Warning = "--slo: " + w.sloProblem
+	case !answered && w.SLOProblem != "", w.SLOFailed():
+		s.Warning = "--slo: " + w.SLOProblem
 	case answered && w.Replicas == nil:
 		s.Warning = "the column slo_missed needs the column replicas beside it"
 	}
@@ -88,9 +88,9 @@ func (r *Report) sloNotes() []string {
 			continue
 		}
 		if w.SLO.Warning != "" {
-			warnings = append(warnings, fmt.Sprintf("Warning: %s: %s.", w.of.label(), w.SLO.Warning))
+			warnings = append(warnings, fmt.Sprintf("Warning: %s: %s.", w.of.Label(), w.SLO.Warning))
 		}
-		note := w.of.label() + ": " + w.SLO.Message
+		note := w.of.Label() + ": " + w.SLO.Message
 		if e := w.SLO.Evidence; e != nil && e.Capacity > 0 {
 			note += fmt.Sprintf(" On all days that were read, it missed its SLO in %d of %d minutes.", e.Missed, e.Minutes)
 		}

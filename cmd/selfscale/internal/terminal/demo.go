@@ -1,13 +1,30 @@
-package cli
+package terminal
 
-import "github.com/spf13/cobra"
+import (
+	"io"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
 
 // DemoOptions are the flags of selfscale demo.
 type DemoOptions struct {
 	Out string // the folder to write
 }
 
-func newDemo(run Func[DemoOptions], console Console) *cobra.Command {
+// DemoMain is [Main] for a program that has only the command demo. Args are its flags.
+func DemoMain(run Func[DemoOptions], args []string, stdout, stderr io.Writer) int {
+	return Main(func(console Console) *cobra.Command {
+		root := &cobra.Command{Use: "selfscale", SilenceErrors: true, SilenceUsage: true}
+		root.SetFlagErrorFunc(FlagError)
+		root.AddCommand(NewDemo(run, console))
+		SetUsage(root, func(flags *pflag.FlagSet) string { return flags.FlagUsagesWrapped(HelpWidth) })
+		return root
+	}, append([]string{"demo"}, args...), stdout, stderr)
+}
+
+// NewDemo returns the command selfscale demo.
+func NewDemo(run Func[DemoOptions], console Console) *cobra.Command {
 	var o DemoOptions
 	cmd := &cobra.Command{
 		Use:   "demo",
@@ -25,10 +42,10 @@ in replica-hours (one pod for one hour). It also writes two files:
   summary.json   the same figures as JSON`,
 		Example: `  selfscale demo
   selfscale demo --out /tmp/demo`,
-		Args: noArgs,
+		Args: NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.Out == "" {
-				return usagef(cmd, "--out must name a folder, but is empty")
+				return Usagef(cmd, "--out must name a folder, but is empty")
 			}
 			return run(cmd.Context(), o, console)
 		},

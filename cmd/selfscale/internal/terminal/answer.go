@@ -1,4 +1,4 @@
-package cli
+package terminal
 
 import (
 	"encoding/json"
@@ -11,10 +11,12 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
-// List is the form of every list in JSON and YAML.
-type List[T any] struct {
-	Items []T `json:"items"`
-}
+// The forms of an answer for programs.
+const (
+	CSVOutput  = "csv"
+	JSONOutput = "json"
+	YAMLOutput = "yaml"
+)
 
 // WriteAnswer writes an answer as JSON or YAML. For all other forms, it writes nothing and
 // returns false.

@@ -1,4 +1,4 @@
-package cli_test
+package terminal_test
 
 import (
 	"bytes"
@@ -9,23 +9,23 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/utils/clock"
 
-	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/cli"
+	"github.com/self-scaling/self-scaling/cmd/selfscale/internal/terminal"
 )
 
 func TestReporter(t *testing.T) {
 	for _, tt := range []struct {
-		name     string
-		terminal bool
-		work     func(r *cli.Progress)
-		want     string
+		name    string
+		redraws bool
+		work    func(r *terminal.Progress)
+		want    string
 	}{
-		{"what is quick says nothing", true, func(r *cli.Progress) {
+		{"what is quick says nothing", true, func(r *terminal.Progress) {
 			s := r.Stage("reading", 3)
 			time.Sleep(1900 * time.Millisecond)
 			s.Add(3)
 			s.Done()
 		}, ""},
-		{"a log gets a line now and then and one at the end", false, func(r *cli.Progress) {
+		{"a log gets a line now and then and one at the end", false, func(r *terminal.Progress) {
 			s := r.Stage("training", 4)
 			for range 4 {
 				time.Sleep(8 * time.Second)
@@ -33,12 +33,12 @@ func TestReporter(t *testing.T) {
 			}
 			s.Done()
 		}, "training 1/4 (25 %), 15s\ntraining 3/4 (75 %), 30s\ntraining: done in 32s\n"},
-		{"a log tells the time of a stage that was over before the next line", false, func(r *cli.Progress) {
+		{"a log tells the time of a stage that was over before the next line", false, func(r *terminal.Progress) {
 			s := r.Stage("replaying", 0)
 			time.Sleep(3210 * time.Millisecond)
 			s.Done()
 		}, "replaying: done in 3.2s\n"},
-		{"a terminal's line is rewritten and made way for the next", true, func(r *cli.Progress) {
+		{"a terminal's line is rewritten and made way for the next", true, func(r *terminal.Progress) {
 			s := r.Stage("training", 12)
 			s.Set(3, 12)
 			time.Sleep(2300 * time.Millisecond)
@@ -46,20 +46,20 @@ func TestReporter(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 			s.Done()
 		}, "\rtraining 3/12 (25 %), 2s\rtraining 3/12 (25 %), 2.2s\r                          \rtraining: done in 2.4s\n"},
-		{"a shorter line leaves nothing of the longer one", true, func(r *cli.Progress) {
+		{"a shorter line leaves nothing of the longer one", true, func(r *terminal.Progress) {
 			s := r.Stage("training", 0)
 			s.Set(100, 0)
 			time.Sleep(2100 * time.Millisecond)
 			s.Set(1, 0)
 			time.Sleep(800 * time.Millisecond)
 		}, "\rtraining 100, 2s\rtraining 1, 2.2s\rtraining 1, 2.4s\rtraining 1, 2.6s\rtraining 1, 2.8s\r                \r"},
-		{"a stage that fails is not done", false, func(r *cli.Progress) {
+		{"a stage that fails is not done", false, func(r *terminal.Progress) {
 			s := r.Stage("training", 0)
 			time.Sleep(3 * time.Second)
 			s.Fail()
 			s.Done()
 		}, ""},
-		{"closing in the midst of a stage leaves an empty line", true, func(r *cli.Progress) {
+		{"closing in the midst of a stage leaves an empty line", true, func(r *terminal.Progress) {
 			r.Stage("training", 0)
 			time.Sleep(2100 * time.Millisecond)
 		}, "\rtraining, 2s\r            \r"},
@@ -67,7 +67,7 @@ func TestReporter(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { // sleeps are the bubble's
 				var out bytes.Buffer
-				r := cli.NewProgress(&out, tt.terminal, clock.RealClock{})
+				r := terminal.NewProgress(&out, tt.redraws, clock.RealClock{})
 				tt.work(r)
 				r.Close()
 				if diff := cmp.Diff(tt.want, out.String()); diff != "" {
@@ -79,7 +79,7 @@ func TestReporter(t *testing.T) {
 }
 
 func TestNilSaysNothing(t *testing.T) {
-	var r *cli.Progress
+	var r *terminal.Progress
 	s := r.Stage("training", 1)
 	s.Add(1)
 	s.Set(1, 1)
