@@ -27,7 +27,7 @@ ARGOCD := 3.4.3
 TAGS := apiserver,closedloop,compat,demo,e2e,gitops,load,measure,minio,nginx,page,prometheus,release,report,schemathesis
 
 # The modules that make lint checks.
-LINTED ?= . test/gitops charts/images test/page
+LINTED ?= . test/gitops charts/images test/page test/chart test/crd
 
 # The packages that make test runs, and flags for go test.
 PKG := ./...
