@@ -16,6 +16,7 @@ type account struct {
 	form     string              // such as the columns
 	skipped  map[string][]string // the first few things, by the reason
 	warnings []string
+	hasSLO   bool // a table has the column slo_missed
 	// refusal is the error if nothing is left.
 	refusal error
 }
@@ -76,6 +77,7 @@ func (a *account) describe(columns []column) {
 	var read []string
 	wide := false
 	for _, c := range columns {
+		a.hasSLO = a.hasSLO || c.kind == sloMissedColumn
 		switch {
 		case c.series != nil:
 			wide = true
@@ -161,7 +163,22 @@ func (g *gatherer) warnings(requests schemas.Requests) []string {
 	if n > examples {
 		out = append(out, fmt.Sprintf("There are such doubts about %s.", counted(n-examples, "more workload")))
 	}
+	if why := g.missesUnusable(); why != "" {
+		out = append(out, "The column slo_missed measures no capacity, because "+why+".")
+	}
 	return out
+}
+
+// missesUnusable says why the column slo_missed is of no use, or returns "".
+func (g *gatherer) missesUnusable() string {
+	switch {
+	case !g.account.hasSLO:
+	case !slices.ContainsFunc(g.order, func(c *component) bool { return c.sloMissed.count != nil }):
+		return "it has no 0 or 1"
+	case slices.ContainsFunc(g.order, func(c *component) bool { minutes, _ := c.distances.usual(); return minutes > 1 }):
+		return "that needs a row for each minute"
+	}
+	return ""
 }
 
 // What is possible, but more often a mistake in a unit.

@@ -3,6 +3,7 @@ package history
 import (
 	"bytes"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/self-scaling/self-scaling/schemas"
@@ -72,6 +73,11 @@ func (f *file) set(r *row, c *column, field []byte) (err error) {
 		return nil
 	}
 	v, err := number(field, f.comma)
+	if err != nil && c.kind == sloMissedColumn {
+		if truth, ok := truths[strings.ToLower(string(bytes.TrimSpace(field)))]; ok {
+			v, err = truth, nil
+		}
+	}
 	if err != nil && optional(c.kind) && !bytes.ContainsAny(field, "0123456789") { // such as <none>
 		v, err = math.NaN(), nil
 	}
@@ -80,6 +86,9 @@ func (f *file) set(r *row, c *column, field []byte) (err error) {
 	}
 	return f.setNumber(r, c, v)
 }
+
+// truths are the words that spreadsheets and data frames write for 0 and 1.
+var truths = map[string]float64{"false": 0, "no": 0, "true": 1, "yes": 1}
 
 func (f *file) setNumber(r *row, c *column, v float64) error {
 	if c.scale != 1 {
