@@ -134,7 +134,7 @@ func (r Record) act(in Intent, now time.Time) (Record, Outcome) {
 	}
 	unplanned := r.Unplanned()
 	r, rescheduled := r.scheduled(&in, now)
-	r, doubted := r.doubted(&in, now)
+	r, doubted := r.doubted(&in, r.deployed(), now)
 	rescheduled = rescheduled || doubted
 	switch in.Action {
 	case Decide:
@@ -233,10 +233,10 @@ func (r Record) decide(in Intent, now time.Time) (Record, Outcome) {
 	r.Component, r.Workload, r.Installation = d.Component.String(), in.Workload, cmp.Or(in.Installation, r.Installation)
 	before := r.OffPeak
 	r.Plan = PlanOf(d, r.Live, now)
-	if before.backsOff() && d.OffPeak != nil {
+	if before.backsOff() && d.Policy.OffPeakMinReplicas > 0 {
 		r.OffPeak = before
 	}
-	r, _ = r.doubted(&in, now)
+	r, _ = r.doubted(&in, r.Fields[MinReplicas].Reset, now)
 	if in.OwnedTarget != nil {
 		r = r.own(d, *in.OwnedTarget)
 		r.pace(&in, now)

@@ -107,10 +107,16 @@ func ParseOffPeak(text string) OffPeak {
 	return o
 }
 
+// deployed reports whether somebody has changed minReplicas since the last write. Where the off-peak minimum is a floor,
+// admission takes a higher number into the record, so that only the plan tells of it.
+func (r *Record) deployed() bool {
+	f := r.Fields[MinReplicas]
+	return f.Reset || f.Live > Value(r.Replicas(r.MaxReplicas))
+}
+
 // doubted returns the record without an off-peak minimum that no longer holds, and reports whether that is a change.
-func (r Record) doubted(in *Intent, now time.Time) (Record, bool) {
+func (r Record) doubted(in *Intent, deployed bool, now time.Time) (Record, bool) {
 	before := r.OffPeak
-	deployed := r.Fields[MinReplicas].Reset
 	switch {
 	case before.Lowers() && (deployed || r.Event.Replicas > 0):
 		r.OffPeak = OffPeak{Instead: before.Instead, Until: now.Add(offPeakBackoff)}

@@ -32,6 +32,13 @@ func lower(minute int) floor.Intent {
 	return in
 }
 
+// late is that decision as the controller writes it after the run has failed to.
+func late(minute int) floor.Intent {
+	in := lower(minute)
+	in.Decision.OffPeak = nil
+	return in
+}
+
 func follow(replicas int32) floor.Intent {
 	return floor.Intent{Action: floor.Follow, Live: schemas.LiveFloor{Replicas: replicas}}
 }
@@ -53,6 +60,7 @@ func TestTheLifeOfAnOffPeakMinimum(t *testing.T) {
 		"a live floor at the user's value":        {{1, follow(10), 10}, {2, follow(0), 10}, {15, lower(15), 10}, {30, lower(30), 3}},
 		"a doubt that lasts outlasts each run":    {{1, follow(10), 10}, {14, follow(10), 10}, {15, lower(15), 10}, {29, follow(10), 10}, {30, lower(30), 10}, {45, lower(45), 10}, {60, lower(60), 3}},
 		"an event below the user's value ends it": {{1, schedule(5, 10), 10}, {15, lower(15), 10}, {50, lower(50), 10}, {61, lower(61), 3}},
+		"a late write keeps the backoff":          {{1, schedule(5, 10), 10}, {15, late(15), 10}, {30, lower(30), 10}},
 		"an event above it leaves the user's":     {{1, schedule(12, 10), 12}, {10, tick, 10}},
 		"a controller that leaves ends it":        {{1, floor.Intent{Action: floor.Untune}, 10}, {2, tick, 10}},
 		"a release ends it":                       {{1, floor.Intent{Action: floor.Release}, 10}},

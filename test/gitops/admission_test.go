@@ -172,6 +172,26 @@ func TestAnEventKeepsItsPodsWhenTheUserLowersTheirMinimum(t *testing.T) {
 	}
 }
 
+// The manifest has the night's number of 3, and the policy the day's number of 10. The off-peak minimum of 5 is then a floor.
+func TestAMinimumThatIsRaisedAtNightEndsAnOffPeakFloor(t *testing.T) {
+	for _, way := range ways {
+		for _, keda := range []bool{false, true} {
+			m := orders.Manifest{Namespace: way, Name: "night", KEDA: keda, Min: 3, Max: 40, Target: 60, Window: 300}
+			t.Run(way+"/"+m.Resource().Resource, func(t *testing.T) {
+				defer remove(m)
+				minimum := func() string { return strings.Fields(values(m))[0] }
+				d := m.Decision(10, time.Now())
+				d.Policy.MinReplicas, d.Policy.OffPeakMinReplicas = 10, 3
+				d.OffPeak = &schemas.OffPeak{MinReplicas: 5, Until: d.Expires}
+				check(t, apply(m, "tool"))
+				check(t, errors.Join(orders.Decide(t.Context(), client, live(m), d), is(minimum(), "5")))
+				check(t, errors.Join(applied("tool", 8, 40, 60, 300)(m), reconcile(way), is(minimum(), "10")))
+				check(t, errors.Join(bind.Release(t.Context(), client, live(m)), is(minimum(), "8")))
+			})
+		}
+	}
+}
+
 // An operator that applies after each change would otherwise never stop.
 func TestARepeatedApplyChangesNothing(t *testing.T) {
 	for _, way := range ways[:2] {

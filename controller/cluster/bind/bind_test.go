@@ -109,6 +109,7 @@ type fixture struct {
 	reason  schemas.Reason // of the decisions, if it is not FloorRaised
 	live    *schemas.Live  // of the decisions
 	offPeak int32          // the off-peak minimum of the decisions, for 25 minutes; 0 for none
+	daytime int32          // the minReplicas of the policy
 }
 
 func start(t testing.TB, documents string) *fixture {
@@ -140,6 +141,7 @@ func (f *fixture) write(components []*cluster.Component, floor int32, at time.Ti
 	policy := c.BasePolicy()
 	policy.Mode, policy.CreateHPA, policy.TunedTarget = schemas.Auto, true, f.target
 	policy.TunedWindow = f.window
+	policy.MinReplicas = max(policy.MinReplicas, f.daytime)
 	d := &schemas.Decision{
 		Component: c.ID, Time: at, Policy: policy, MinReplicas: floor, MaxReplicas: policy.MaxReplicas,
 		Reason: schemas.FloorRaised, Message: "test", Expires: at.Add(time.Hour), Live: f.live,

@@ -146,3 +146,18 @@ func TestALowerMaximumDoesNotMakeAnOffPeakMinimumPermanent(t *testing.T) {
 		n.want("after an uninstall", 5)
 	})
 }
+
+// The day's number of 10 is in the policy, so the off-peak minimum of 7 is a floor, which admission keeps.
+func TestAMinimumThatIsRaisedAtNightIsNotLoweredAgain(t *testing.T) {
+	eachNight(t, func(t *testing.T, n *quietNight) {
+		n.patch(`{"spec":{"` + strings.Replace(n.field, "min", "max", 1) + `":20}}`)
+		n.offPeak, n.daytime = 7, 10
+		n.mustBind(10, now)
+		n.want("at night", 7)
+		n.patch(`{"spec":{"` + n.field + `":9}}`)
+		n.tick(time.Minute)
+		n.want("after the change", 10)
+		n.mustBind(10, now.Add(15*time.Minute))
+		n.want("after the next run", 10)
+	})
+}
