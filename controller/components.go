@@ -28,6 +28,9 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 	f, before, shadows := c.facts, c.states, c.shadows
 	ended := floorsEnded(c.found, found)
 	c.found, c.foundAt = found, now
+	if c.firstLook.IsZero() {
+		c.firstLook = now
+	}
 	c.mu.Unlock()
 	if ended {
 		c.kick("guard")
@@ -82,9 +85,6 @@ func (c *Controller) components(ctx context.Context, now time.Time) (next time.T
 		c.kick("store")
 	}
 	c.metrics.observe(states, now)
-	if c.firstLook.IsZero() {
-		c.firstLook = now
-	}
 	// Before the store is read, the decisions are unknown. For some minutes, the published states are
 	// then better than new ones.
 	if !f.known && now.Sub(c.firstLook) < storeGrace {

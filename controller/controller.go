@@ -140,7 +140,6 @@ type Controller struct {
 	missing    missing                                   // belongs to the task components
 	shortSince map[schemas.ComponentID]time.Time         // the same, see [State.noteShortfall]
 	decided    map[schemas.ComponentID]*schemas.Decision // the same: the decisions that its last turn knew
-	firstLook  time.Time                                 // the same: when it first found the components
 	balanced   time.Time
 	// followers and doubts belong to the task live.
 	followers map[schemas.ComponentID]*follower
@@ -149,11 +148,11 @@ type Controller struct {
 
 	mu    sync.Mutex
 	facts facts // from the last turn of the task store
-	// found are the components of the cluster at foundAt.
-	found   []Component
-	foundAt time.Time
-	states  map[schemas.ComponentID]State // as last published
-	demand  *demand                       // a training without a schedule that is due
+	// found are the components of the cluster at foundAt. It has first found them at firstLook.
+	found              []Component
+	foundAt, firstLook time.Time
+	states             map[schemas.ComponentID]State // as last published
+	demand             *demand                       // a training without a schedule that is due
 	// shadows are the live floors that mode Auto would write, from the last turn of the task live.
 	shadows map[schemas.ComponentID]schemas.LiveFloor
 	// recheck asks the task store for another turn of the task components.

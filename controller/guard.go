@@ -14,8 +14,8 @@ const trusted = 5 * time.Minute
 
 // guard is the turn that releases and moves floors. It needs only the cluster.
 func (c *Controller) guard(ctx context.Context, now time.Time) (next time.Time, err error) {
-	may, flat := c.mayHold(now), c.openPlateaus()
-	reconciled, err := c.config.Cluster.ReconcileFloors(ctx, now, func(id schemas.ComponentID) bool { return may(id) && flat[id] == nil })
+	may, flat, unwatched := c.mayHold(now), c.openPlateaus(), c.unwatched(now)
+	reconciled, err := c.config.Cluster.ReconcileFloors(ctx, now, func(id schemas.ComponentID) bool { return may(id) && flat[id] == nil && !unwatched[id] })
 	for _, id := range slices.Concat(reconciled.Untuned, reconciled.Released) {
 		if p := flat[id]; p != nil {
 			c.closePlateau(id, p)

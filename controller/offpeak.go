@@ -44,6 +44,21 @@ func (c *Controller) restoreMinimums(ctx context.Context, floors map[schemas.Com
 	c.doubts = doubted
 }
 
+// unwatched returns the components with a lowered minimum, if this controller has not been able to read the decisions
+// since its start. Without them it would see no doubt.
+func (c *Controller) unwatched(now time.Time) map[schemas.ComponentID]bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.facts.known || now.Sub(c.firstLook) < outdated {
+		return nil
+	}
+	out := map[schemas.ComponentID]bool{}
+	for i := range c.found {
+		out[c.found[i].ID] = c.found[i].lowered()
+	}
+	return out
+}
+
 // doubt is the reason why the off-peak minimum of a decision has ended.
 type doubt struct {
 	decided time.Time

@@ -100,3 +100,20 @@ func TestTheStatusHasTheMinimumThatWasObserved(t *testing.T) {
 		same(t, "the last forecast of a workload that needs no floor", noon, s.LastForecast.UTC())
 	}
 }
+
+// Without the decisions, a controller knows neither the load that the pods serve nor the SLO.
+func TestAControllerThatCannotReadTheStoreRestoresTheMinimum(t *testing.T) {
+	w := newWorld(t)
+	w.lower(schemas.Auto)
+	w.cluster.components = []controller.Component{{ID: web("web"), Mode: schemas.Auto, Least: 10, MinReplicas: floor(3)}}
+	for _, step := range []struct {
+		at    string
+		tasks []string
+		want  int32
+	}{{"12:00", nil, 3}, {"12:01", nil, 3}, {"12:02", nil, 10}, {"12:03", []string{"store"}, 3}} {
+		w.cluster.components[0].MinReplicas = floor(3)
+		w.at(step.at)
+		w.turn(append(step.tasks, "components", "guard")...)
+		same(t, "minReplicas at "+step.at, step.want, *w.cluster.components[0].MinReplicas)
+	}
+}

@@ -75,6 +75,9 @@ func (c *cluster) ReconcileFloors(_ context.Context, now time.Time, keep func(sc
 	for i := range c.components {
 		x := &c.components[i]
 		switch {
+		case x.MinReplicas != nil && *x.MinReplicas < x.Least && !keep(x.ID):
+			x.MinReplicas = floor(x.Least)
+			t.Untuned = append(t.Untuned, x.ID)
 		case x.Floor == nil:
 		case !now.Before(x.Expires):
 			x.Floor = nil
