@@ -227,6 +227,8 @@ type Target struct {
 	CurrentReplicas int32
 	// MaxReplicas is that of the autoscaler, 0 if it is that of the policy.
 	MaxReplicas int32
+	// NoAutoscaler means that the user has none for it. It may have an HPA that self-scaling has created.
+	NoAutoscaler bool
 	// RollingOut means that its pods are of several revisions.
 	RollingOut bool
 	// Drainable is that of [schemas.Decision]. DrainableUnknown says why it is not known, and is otherwise empty.

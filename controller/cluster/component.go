@@ -154,6 +154,7 @@ func (c *Client) ComponentsUnder(ctx context.Context, scope Scope, scalers *Auto
 		component.Owner = scalers.Owner(component.Ref(), component.Requests)
 		component.Defaults = scope.Defaults.In(f.id.Namespace)
 		component.NotForecast, component.Queue = f.triggers.left(), f.triggers.queue()
+		component.Target.NoAutoscaler = len(component.Owner.Users) == 0
 		if user := component.Owner.User; user != nil {
 			component.Target.MaxReplicas = user.Bounds().Max
 		}

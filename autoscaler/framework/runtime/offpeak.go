@@ -16,8 +16,8 @@ import (
 const lateRun = 10 * time.Minute
 
 // planOffPeak gives a decision its off-peak minimum, or says why it has none.
-func planOffPeak(r *Result, interval time.Duration) {
-	c, d := r.Candidate, r.Decision
+func (f *Framework) planOffPeak(r *Result) {
+	c, d, interval := r.Candidate, r.Decision, time.Duration(f.profile.Interval)
 	p, target := &d.Policy, cmp.Or(c.Target, &framework.Target{})
 	d.Drainable = target.Drainable
 	if p.OffPeakMinReplicas == 0 || p.OffPeakMinReplicas >= p.MinReplicas {
@@ -37,10 +37,16 @@ func planOffPeak(r *Result, interval time.Duration) {
 		d.OffPeak = notLowered(d, "the newest usage is missing")
 		return
 	}
-	usage, doubt := offpeak.Load(series, c.Now.Sub(series.End())+ahead)
+	ahead += c.Now.Sub(series.End())
+	usage, doubt := offpeak.Load(series, ahead)
 	if doubt != "" {
 		d.OffPeak = notLowered(d, doubt)
 		return
+	}
+	for _, view := range f.views {
+		if calendar, ok := view.(offpeak.Calendar); ok {
+			usage = max(usage, offpeak.LoadByCalendar(series, ahead, calendar, c.Component.Service))
+		}
 	}
 	o := &schemas.OffPeak{Usage: usage, Margin: marginOf(&c.Policy), PerPod: c.Requests[load] * p.CapacityFor(load, c.Requests[load]).Share, Metric: p.Choice.Metric}
 	n, why := quietMinimum(d, o, load)
@@ -109,6 +115,8 @@ func untuned(c *framework.Candidate) string {
 // unready says why the workload or its cluster is not fit for fewer pods, or returns "".
 func unready(c *framework.Candidate, t *framework.Target) string {
 	switch {
+	case t.NoAutoscaler:
+		return "it has no autoscaler of your own: an HPA of createHPA is deleted by an uninstall, which would leave the workload with the pods of the night"
 	case t.DrainableUnknown != "":
 		return "its PodDisruptionBudgets are not known: " + t.DrainableUnknown
 	case t.RollingOut:

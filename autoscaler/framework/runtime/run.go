@@ -229,7 +229,7 @@ func (f *Framework) planOne(ctx context.Context, run string, c *framework.Candid
 	replicas.Announce(&d)
 	r.Decision = &d
 	r.holdRoom()
-	planOffPeak(&r, time.Duration(f.profile.Interval))
+	f.planOffPeak(&r)
 	return r
 }
 

@@ -46,7 +46,7 @@ func Load(s *schemas.Series, ahead time.Duration) (load float64, doubt string) {
 	if _, ok := collapse.Until(s); ok {
 		return 0, collapsed
 	}
-	before, after := buckets(s, around), int((ahead+s.Step/2)/s.Step)
+	before, after := buckets(s, around), bucketsAhead(s, ahead)
 	if end-before < fewestDays*day {
 		return 0, missingBefore
 	}
@@ -62,6 +62,33 @@ func Load(s *schemas.Series, ahead time.Duration) (load float64, doubt string) {
 		load = max(load, v)
 	}
 	return load, ""
+}
+
+// Calendar knows the time zones and the holidays of services.
+type Calendar interface {
+	Zone(service string) *time.Location
+	HasEvent(service string, from, to time.Time) bool
+}
+
+// LoadByCalendar returns the highest load that [Load] misses because the last seven days were unlike today. It takes this
+// time by the clocks of the users, which may have changed since, and the week before in place of a holiday.
+func LoadByCalendar(s *schemas.Series, ahead time.Duration, calendar Calendar, service string) (load float64) {
+	now := s.End().In(calendar.Zone(service))
+	for back := 1; back <= days; back++ {
+		times := []time.Time{now.AddDate(0, 0, -back)}
+		if calendar.HasEvent(service, times[0].Add(-around), times[0].Add(ahead)) {
+			times = append(times, now.AddDate(0, 0, -back-days))
+		}
+		for _, at := range times {
+			v, _ := highest(s, s.Index(at)-buckets(s, around), s.Index(at)+bucketsAhead(s, ahead))
+			load = max(load, v)
+		}
+	}
+	return load
+}
+
+func bucketsAhead(s *schemas.Series, ahead time.Duration) int {
+	return int((ahead + s.Step/2) / s.Step)
 }
 
 func buckets(s *schemas.Series, d time.Duration) int { return int((d + s.Step - 1) / s.Step) }

@@ -34,6 +34,9 @@ func (p *Calendar) HasEvent(service string, from, to time.Time) bool {
 	return len(p.calendars.Of(service).Between(from, to)) > 0
 }
 
+// Zone returns the time zone of a service's users.
+func (p *Calendar) Zone(service string) *time.Location { return p.calendars.Of(service).Zone() }
+
 // Marked calls visit with each occurrence of a service's events within a period.
 func (p *Calendar) Marked(service string, from, to time.Time, visit func(start, end time.Time)) {
 	for _, o := range p.calendars.Of(service).Between(from, to) {

@@ -172,6 +172,19 @@ func TestOnlyTheSettingAndALiveControllerLowerTheMinimum(t *testing.T) {
 	}
 }
 
+// An uninstall or another mode deletes that HPA, and the workload would keep the pods of the night.
+func TestAnHPAThatSelfScalingCreatesIsNotLowered(t *testing.T) {
+	const policy = "mode: Auto, createHPA: true, minReplicas: 24, offPeakMinReplicas: 3"
+	in := atNight(t, nil, nil)
+	if in.decided(1, policy); in.minReplicas("web") != 15 {
+		t.Errorf("the user's HPA has a minReplicas of %d, want 15", in.minReplicas("web"))
+	}
+	in.server.Delete("horizontalpodautoscalers", "default", "web")
+	if d := in.decided(2, policy)[1]; !d.Applied || d.OffPeak.MinReplicas > 0 || !strings.Contains(d.OffPeak.Message, "no autoscaler of your own") {
+		t.Errorf("without it, the decision is applied: %v, with %+v", d.Applied, d.OffPeak)
+	}
+}
+
 // atNight returns an installation whose nightly tuning has chosen a margin for web. Change may be nil.
 func atNight(t *testing.T, usage edited, change func(*schemas.Choice)) *installation {
 	in := install(t, "mode: Shadow")
