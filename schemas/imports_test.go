@@ -128,7 +128,7 @@ var ours = map[string][]string{
 
 	"api/listen":         {"schemas"},
 	"api/externalscaler": {"schemas", "api/listen"}, // floors for KEDA
-	"api":                {"schemas", "internal/event", "workflows", "api/wire", "api/view", "api/access"},
+	"api":                {"schemas", "internal/event", "internal/sizing", "workflows", "api/wire", "api/view", "api/access"},
 	"api/apitest":        {"schemas", "schemas/columnar", "workflows/...", "store/...", "api/..."}, // a server with everything, for tests
 	"api/access":         {"schemas", "api/access"},
 	"api/delegate":       {"schemas", "workflows", "api/wire", "api/access"}, // what the API leaves to the controller
