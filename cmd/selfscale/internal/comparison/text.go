@@ -299,7 +299,7 @@ func (r *Report) amount(cost float64) string {
 	return fmt.Sprintf("%.0f", cost)
 }
 
-// cells formats the six figures of a row. The bad minutes are compared if compare is true.
+// Cells formats the six figures of a row. The bad minutes are compared if compare is true.
 func (r *Report) Cells(o *Outcomes, compare bool) []string {
 	out := []string{strconv.Itoa(o.Today.BadMinutes), r.amount(r.cost(&o.Today))}
 	for _, x := range []*Outcome{&o.SelfScaling, &o.Recommended} {
