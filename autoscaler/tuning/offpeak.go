@@ -42,7 +42,12 @@ func notLowered[T any](replays map[setting]T) map[setting]T {
 }
 
 // allowOffPeak gives the past the off-peak minimum of a decision. Without one, a choice says what one would save.
+// An HPA that self-scaling creates is never lowered.
 func (p *Past) allowOffPeak(d *schemas.Decision) {
+	adopted := d.Policy.CPUUtilizationFrom != "" || d.Policy.MemoryUtilizationFrom != "" || p.load() != schemas.CPU
+	if d.Policy.CreateHPA && !adopted {
+		return
+	}
 	p.OffPeakMin = max(cmp.Or(d.Policy.OffPeakMinReplicas, SuggestedOffPeakMin), d.Drainable)
 	if d.Policy.OffPeakMinReplicas == 0 {
 		p.suggestsFor = &d.Policy

@@ -60,6 +60,17 @@ func TestWithoutTheSettingTheNightOnlySaysWhatItWouldSave(t *testing.T) {
 	}
 }
 
+func TestTheNightPromisesNoOffPeakSavingForAnHPAOfSelfScaling(t *testing.T) {
+	for _, offPeakMin := range []int32{0, 3} {
+		policy := sizedForTheDay(offPeakMin)
+		policy.CreateHPA = true
+		c := choicesOf(t, policy, map[string]func(time.Time) float64{"api": office}, 0)[component("api")]
+		if c.Days == 0 || c.OffPeakSaving != nil || c.Floor.OffPeakMargin != 0 || c.Best.OffPeakMargin != 0 {
+			t.Errorf("with an offPeakMinReplicas of %d, the choice is %+v; want no lowering and no saving", offPeakMin, c)
+		}
+	}
+}
+
 func TestAReplayHasTheUsersMinimumBackBeforeTheLoad(t *testing.T) {
 	start, values := today.Add(-14*day), make([]float64, 14*24*60)
 	for m := range values {

@@ -96,6 +96,8 @@ func marginOf(p *schemas.Policy) float64 {
 // untuned says why no nightly tuning vouches for an off-peak minimum, or returns "".
 func untuned(c *framework.Candidate) string {
 	switch choice := c.Policy.Choice; {
+	case c.Target != nil && c.Target.NoAutoscaler:
+		return "it has no autoscaler of your own: an HPA of createHPA is deleted by an uninstall, which would leave the workload with the pods of the night"
 	case c.Policy.QuantileFrom == schemas.FromPolicy:
 		return "that needs the nightly tuning, which the setting quantile turns off"
 	case choice == nil:
@@ -115,8 +117,6 @@ func untuned(c *framework.Candidate) string {
 // unready says why the workload or its cluster is not fit for fewer pods, or returns "".
 func unready(c *framework.Candidate, t *framework.Target) string {
 	switch {
-	case t.NoAutoscaler:
-		return "it has no autoscaler of your own: an HPA of createHPA is deleted by an uninstall, which would leave the workload with the pods of the night"
 	case t.DrainableUnknown != "":
 		return "its PodDisruptionBudgets are not known: " + t.DrainableUnknown
 	case t.RollingOut:

@@ -185,6 +185,14 @@ func TestAnHPAThatSelfScalingCreatesIsNotLowered(t *testing.T) {
 	}
 }
 
+func TestAWorkloadWithoutAnAutoscalerIsNotToldToWaitForTheNight(t *testing.T) {
+	in := atNight(t, nil, func(c *schemas.Choice) { c.OffPeakMin = 0 })
+	in.server.Delete("horizontalpodautoscalers", "default", "web")
+	if d := in.decided(1, "mode: Auto, createHPA: true, minReplicas: 24, offPeakMinReplicas: 3")[1]; !strings.Contains(d.OffPeak.Message, "no autoscaler of your own") {
+		t.Errorf("the decision has %+v", d.OffPeak)
+	}
+}
+
 // atNight returns an installation whose nightly tuning has chosen a margin for web. Change may be nil.
 func atNight(t *testing.T, usage edited, change func(*schemas.Choice)) *installation {
 	in := install(t, "mode: Shadow")
