@@ -46,16 +46,31 @@ func Guard(ctx context.Context, store *artifact.Store, table *daily.Table) error
 		d := &set.Decisions[i]
 		if c := table.Of(d.Component); c.Choice != nil {
 			var days []*daily.Balance
-			for _, t := range week {
-				if b := t.Of(d.Component).Balance; b != nil && counts(d, t.Day) {
-					days = append(days, b)
-				}
-			}
+			days, c.Choice.Futile = recall(week, d, c.Choice.Cap)
 			guard(c.Choice, days, PriceOf(d.Policy.Protection), d.Policy.TunedTarget > 0 || d.Policy.TunedWindow > 0)
 			giveUp(c.Choice, days, d.Policy.BudgetShare())
 		}
 	}
 	return nil
+}
+
+// recall returns the days of a week that count for a component whose pods have a cap, and the futility that still
+// holds, or nil. If its floors were given up under another cap or budget, the days until then do not count.
+func recall(week []*daily.Table, d *schemas.Decision, cores float64) (days []*daily.Balance, futile *schemas.Futility) {
+	for _, t := range week {
+		c := t.Of(d.Component)
+		if c.Choice != nil && c.Choice.Futile != nil {
+			f := c.Choice.Futile
+			if f.Budget != d.Policy.BudgetShare() || math.Abs(cores/f.Cap-1) > refutes-1 {
+				break
+			}
+			futile = f
+		}
+		if c.Balance != nil && counts(d, t.Day) {
+			days = append(days, c.Balance)
+		}
+	}
+	return days, futile
 }
 
 // counts reports whether a day shows what the floors of a component cost and bring. One with an ignored period or
@@ -90,17 +105,6 @@ func noteCap(c *schemas.Choice, w *replay.Workload, limit float64, end time.Time
 	}
 	if w.CappedMinutes(end.Add(-Days*day), end) > few {
 		c.Cap = w.CPULimit
-	}
-}
-
-// keepFutility hands that of the choice before on, while the pods have the same cap and the policy the same budget.
-// The choice before may be nil.
-func keepFutility(c, before *schemas.Choice, p *schemas.Policy) {
-	if before == nil || before.Futile == nil {
-		return
-	}
-	if f := before.Futile; f.Budget == p.BudgetShare() && math.Abs(c.Cap/f.Cap-1) <= refutes-1 {
-		c.Futile = f
 	}
 }
 

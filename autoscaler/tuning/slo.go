@@ -105,7 +105,8 @@ func withinWatch(k *framework.Candidate, c *schemas.Choice) *schemas.Choice {
 		return c
 	}
 	lower := *c
-	lower.Best.Target, lower.Condition = highest, ""
+	lower.Best.Target = highest
+	lower.Condition = Condition(&replay.Workload{Utilization: map[schemas.Resource]float64{schemas.CPU: c.Floor.Target}}, highest)
 	if highest <= c.Floor.Target {
 		lower.Best = c.Floor
 	}

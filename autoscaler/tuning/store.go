@@ -259,7 +259,6 @@ func choose(d *schemas.Decision, h *schemas.History, week *measured, before *sch
 		return nil, err
 	}
 	noteCap(&c, w, described.CPULimit, end)
-	keepFutility(&c, before, p)
 	return &c, nil
 }
 
