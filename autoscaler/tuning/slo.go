@@ -81,7 +81,7 @@ func Weigh(k *framework.Candidate, night *schemas.Evidence) {
 		watch = k.Previous.Watch
 	}
 	slo.SetCapacity(p, k.SLO.Evidence, trial(p, k.SLO.Evidence, watch, k.Now))
-	k.SLO.Message, k.SLO.Warning = slo.Explain(p, k.SLO.Evidence), slo.Contradiction(p, k.SLO.Evidence)
+	k.SLO.Message, k.SLO.Warning = slo.Explain(p, k.SLO.Evidence), slo.Warning(p, k.SLO.Evidence)
 }
 
 // trial returns the highest target that self-scaling may set by the evidence of an SLO, or 0.

@@ -65,12 +65,15 @@ func Explain(p *schemas.Policy, e *schemas.Evidence) string {
 	return seen + " " + capacity
 }
 
-// Contradiction says that the evidence is against the stated capacity of a policy, or returns "". The evidence
-// may be nil.
-func Contradiction(p *schemas.Policy, e *schemas.Evidence) string {
+// Warning says that the evidence is implausible, or against the stated capacity of a policy. Otherwise it returns "".
+// The evidence may be nil.
+func Warning(p *schemas.Policy, e *schemas.Evidence) string {
 	const tolerance = .05
 	switch stated := 100 * p.PeakUtilization; {
-	case e == nil || !p.StatesCapacity():
+	case e == nil:
+	case e.Capacity == 0 && 2*e.Missed > e.Minutes:
+		return "the SLO counts as missed in most minutes that have an answer: check that its value is 0 while the objective is met and 1 while it is missed, as with a latency followed by > bool 0.3"
+	case !p.StatesCapacity():
 	case e.Capacity > 0 && float64(e.Capacity) < (1-tolerance)*stated:
 		return fmt.Sprintf("peakUtilization is %.0f, but misses of the SLO gather above %d %% of the CPU request: lower it, or remove it to use the measurement", stated, e.Capacity)
 	case float64(e.Held) > (1+2*tolerance)*stated:

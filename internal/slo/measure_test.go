@@ -197,8 +197,28 @@ func TestAStatedCapacityWinsWithAWarning(t *testing.T) {
 		p := schemas.DefaultPolicy()
 		p.PeakUtilization = stated
 		slo.SetCapacity(&p, e, .8)
-		if said := slo.Contradiction(&p, e); p.Capacity(schemas.CPU).Share != stated || !strings.Contains(said, warning) || (said == "") != (warning == "") {
+		if said := slo.Warning(&p, e); p.Capacity(schemas.CPU).Share != stated || !strings.Contains(said, warning) || (said == "") != (warning == "") {
 			t.Errorf("with a peakUtilization of %g, the capacity is %s, and the warning %q", stated, p.Capacity(schemas.CPU), said)
+		}
+	}
+}
+
+func TestAnSLOThatIsMostlyMissedGetsAWarning(t *testing.T) {
+	for name, tt := range map[string]struct {
+		mistake func(missed float64) float64
+		warned  bool
+	}{
+		"as it should be":       {func(missed float64) float64 { return missed }, false},
+		"inverted":              {func(missed float64) float64 { return 1 - missed }, true},
+		"compared with nothing": {func(float64) float64 { return 1 }, true},
+		"compared without bool": {func(missed float64) float64 { return map[float64]float64{0: math.NaN(), 1: 1}[missed] }, true},
+	} {
+		h, p := history(1, 7, .7, above(.85)), schemas.DefaultPolicy()
+		for i, missed := range h.Missed {
+			h.Missed[i] = tt.mistake(missed)
+		}
+		if said := slo.Warning(&p, slo.Measure(h, nil)); strings.Contains(said, "> bool") != tt.warned {
+			t.Errorf("%s: the warning is %q", name, said)
 		}
 	}
 }

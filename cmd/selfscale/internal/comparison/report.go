@@ -233,7 +233,7 @@ func row(w *Subject, in *Input, from time.Time, o *Options) (Workload, error) {
 		return out, nil
 	}
 	described := w.Replayed(in.From)
-	out.SLO = w.sloStatus()
+	out.SLO = w.SLOStatus()
 	described.OffPeakMin = o.OffPeakMin
 	if o.Budget != nil {
 		described.Budget = float64(*o.Budget) / 100

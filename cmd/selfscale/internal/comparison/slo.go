@@ -2,6 +2,7 @@ package comparison
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -61,13 +62,13 @@ func (w *Subject) measuredPolicy() schemas.Policy {
 	return p
 }
 
-// sloStatus says what the SLO of a replayed workload has shown. It is nil if it has none.
-func (w *Subject) sloStatus() *schemas.SLOStatus {
+// SLOStatus says what the SLO of a replayed workload has shown. It is nil if it has none.
+func (w *Subject) SLOStatus() *schemas.SLOStatus {
 	if w.Missed == nil && w.Stated.SLO == nil {
 		return nil
 	}
 	p := w.measuredPolicy()
-	s := &schemas.SLOStatus{Evidence: w.Evidence, Message: slo.Explain(&p, w.Evidence), Warning: WithFlags.Replace(slo.Contradiction(&p, w.Evidence))}
+	s := &schemas.SLOStatus{Evidence: w.Evidence, Message: slo.Explain(&p, w.Evidence), Warning: WithFlags.Replace(slo.Warning(&p, w.Evidence))}
 	switch answered := slices.ContainsFunc(w.Missed, func(v float32) bool { return v >= 0 }); {
 	case p.CPUUtilization == 0:
 		s.Message = "The SLO measures no capacity, because the workload does not scale on CPU."
@@ -79,24 +80,41 @@ func (w *Subject) sloStatus() *schemas.SLOStatus {
 	return s
 }
 
+// SLOWarnings has the names of the workloads that each warning is about.
+type SLOWarnings map[string][]string
+
+// Add notes the warning of a workload, if it has one. The status may be nil.
+func (all SLOWarnings) Add(label string, s *schemas.SLOStatus) {
+	if s != nil && s.Warning != "" {
+		all[s.Warning] = append(all[s.Warning], label)
+	}
+}
+
+// Notes returns each warning once.
+func (all SLOWarnings) Notes() (notes []string) {
+	for _, warning := range slices.Sorted(maps.Keys(all)) {
+		notes = append(notes, fmt.Sprintf("Warning: %s: %s.", SomeOf(all[warning]), warning))
+	}
+	return notes
+}
+
 // sloNotes returns what the SLOs have shown, with the warnings first.
 func (r *Report) sloNotes() []string {
-	var warnings, notes []string
+	var notes []string
+	warnings := SLOWarnings{}
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		if w.SLO == nil {
 			continue
 		}
-		if w.SLO.Warning != "" {
-			warnings = append(warnings, fmt.Sprintf("Warning: %s: %s.", w.of.Label(), w.SLO.Warning))
-		}
+		warnings.Add(w.of.Label(), w.SLO)
 		note := w.of.Label() + ": " + w.SLO.Message
 		if e := w.SLO.Evidence; e != nil && e.Capacity > 0 {
 			note += fmt.Sprintf(" On all days that were read, it missed its SLO in %d of %d minutes.", e.Missed, e.Minutes)
 		}
 		notes = append(notes, note)
 	}
-	all := append(warnings, notes...)
+	all := append(warnings.Notes(), notes...)
 	if len(all) > maxRows {
 		return append(all[:maxRows], fmt.Sprintf("%d more notes on SLOs are left out; -o json has all of them.", len(all)-maxRows))
 	}

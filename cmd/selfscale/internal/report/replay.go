@@ -105,6 +105,7 @@ func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Consol
 	if len(f.Workloads) == 0 {
 		return schemas.Errorf(schemas.CodeInvalidData, "no workload can be simulated: %s", strings.Join(f.Notes, " "))
 	}
+	f.Notes = append(f.Notes, unmet(in, results, o.OffPeakMin)...)
 	for k := range ways {
 		var sum replay.Totals
 		for _, r := range results {
@@ -128,6 +129,33 @@ func replayAll(ctx context.Context, in *input, o cli.ReplayOptions, c cli.Consol
 		f.Notes = others
 	}
 	return f.write(c.Out, o.Output)
+}
+
+// unmet returns notes on the workloads whose SLO or off-peak minimum has not done what it was given for. The last two
+// results of each are those without and with an off-peak minimum, if there is one.
+func unmet(in *input, results [][]replay.Totals, offPeakMin int32) (notes []string) {
+	warnings := comparison.SLOWarnings{}
+	var tooHigh, notChosen []string
+	for i, w := range in.Workloads {
+		r := results[i]
+		if r == nil {
+			continue
+		}
+		warnings.Add(w.Label(), w.SLOStatus())
+		switch {
+		case offPeakMin >= max(1, w.MinReplicas):
+			tooHigh = append(tooHigh, fmt.Sprintf("%s (%d)", w.Label(), w.MinReplicas))
+		case offPeakMin > 0 && r[len(r)-1] == r[len(r)-2]:
+			notChosen = append(notChosen, w.Label())
+		}
+	}
+	if tooHigh != nil {
+		notes = append(notes, fmt.Sprintf("--off-peak-min %d is not below the minReplicas of %s, so it lowers nothing there.", offPeakMin, comparison.SomeOf(tooHigh)))
+	}
+	if notChosen != nil {
+		notes = append(notes, fmt.Sprintf("The minReplicas of %s is not lowered. That takes a week of usage in which it would have saved at least 1 %% without more bad minutes.", comparison.SomeOf(notChosen)))
+	}
+	return append(notes, warnings.Notes()...)
 }
 
 // keep removes all workloads but the named ones.

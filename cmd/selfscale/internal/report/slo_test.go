@@ -21,6 +21,30 @@ import (
 	"github.com/self-scaling/self-scaling/schemas"
 )
 
+func TestAReplaySaysWhyAnSLOOrAnOffPeakMinimumDoesNothing(t *testing.T) {
+	file := []byte("time,service,component,cpu,cpu_request,replicas,slo_missed\n")
+	for m := range 3 * 24 * 60 {
+		for _, name := range []string{"cart", "web"} {
+			file = fmt.Appendf(file, "%d,shop,%s,4,1,6,1\n", 1772409600+60*m, name)
+		}
+	}
+	o := cli.ReplayOptions{Output: cli.JSONOutput, Protection: "balanced"}
+	o.History, o.Days = filepath.Join(t.TempDir(), "usage.csv"), 14
+	if err := os.WriteFile(o.History, file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for offPeakMin, want := range map[int32]string{6: "is not below the minReplicas of shop/cart (6), shop/web (6)", 3: "of shop/cart, shop/web is not lowered"} {
+		o.OffPeakMin = offPeakMin
+		var out bytes.Buffer
+		if err := report.Replay(t.Context(), o, cli.Console{Out: &out, Log: io.Discard}); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(out.String(), want) || !strings.Contains(out.String(), "Warning: shop/cart, shop/web: the SLO counts as missed") {
+			t.Errorf("with an off-peak minimum of %d, want %q and one warning of the SLO in %s", offPeakMin, want, &out)
+		}
+	}
+}
+
 // The replicas of the file include the pods that are starting, as those of a Deployment do.
 func TestAFileWithMissedMinutesMeasuresTheCapacity(t *testing.T) {
 	const minutes = 3 * 24 * 60
