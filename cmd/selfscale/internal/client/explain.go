@@ -101,6 +101,7 @@ func tell(c cli.Console, x *wire.Component, form string, warnings ...string) err
 	}
 	e.warnings(x)
 	if brief(x, form) {
+		e.target(x)
 		e.say("", "-o wide shows how the forecast-based floor was computed, and the settings.")
 		_, err := io.WriteString(c.Out, e.String())
 		return err
@@ -189,6 +190,20 @@ func (e *explanation) warnings(x *wire.Component) {
 	}
 	if d.SLO != nil && d.SLO.Warning != "" {
 		e.say("", "Warning: %s.", d.SLO.Warning)
+	}
+}
+
+// target says what a raised CPU target assumes, and why one was withdrawn.
+func (e *explanation) target(x *wire.Component) {
+	d := x.Decision
+	if d == nil || x.Policy.Mode != schemas.Auto {
+		return
+	}
+	if p := d.Policy; p != nil && p.TunedTarget > p.CPUUtilization && d.Applied && !x.Paused {
+		e.say("", "The newest decision has raised the CPU target from %g to %g %%. That holds if a pod serves peaks of %s.", p.CPUUtilization, p.TunedTarget, p.Capacity)
+	}
+	if w := d.Watch; w != nil && len(w.Withdrawals) > 0 {
+		e.say("", "Warning: %s.", w.Withdrawals[len(w.Withdrawals)-1].Message)
 	}
 }
 

@@ -182,6 +182,22 @@ func TestALiveFloorIsExplained(t *testing.T) {
 	}
 }
 
+func TestABriefExplanationNamesARaisedAndAWithdrawnTarget(t *testing.T) {
+	const raised = "raised the CPU target from 50 to 68 %. That holds if a pod serves peaks of 100 % of its request, as you have stated."
+	const withdrawn = "Warning: the CPU target of 80 % was withdrawn."
+	for _, paused := range []bool{false, true} {
+		x := wire.Component{Policy: wire.Policy{Mode: schemas.Auto}, Paused: paused, Floors: []wire.FloorSource{{Title: "Your own minReplicas"}}, Decision: &wire.Decision{
+			Applied: true, Policy: &wire.Policy{CPUUtilization: 50, TunedTarget: 68, Capacity: "100 % of its request, as you have stated"},
+			Watch: &schemas.TargetWatch{Withdrawals: []schemas.Withdrawal{{Message: "the CPU target of 80 % was withdrawn"}}},
+		}}
+		var b strings.Builder
+		err := tell(cli.Console{Out: &b, Width: 200}, &x, cli.TableOutput)
+		if text := strings.Join(strings.Fields(b.String()), " "); err != nil || strings.Contains(text, raised) == paused || !strings.Contains(text, withdrawn) {
+			t.Errorf("paused: %v, %v, the explanation is\n%s", paused, err, &b)
+		}
+	}
+}
+
 func TestTheFloorItsReasonAndAWarningComeFirst(t *testing.T) {
 	has := int32(9)
 	x := wire.Component{
