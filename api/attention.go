@@ -13,12 +13,14 @@ const (
 	floorNotWritten   = "FloorNotWritten"
 	maxReplicasTooLow = "MaxReplicasTooLow"
 	budgetLimited     = "BudgetLimited"
+	stillLowered      = "StillLowered"
 )
 
 // causes has the words for each cause for attention.
 var causes = map[string]string{
 	floorNotWritten:                    "The floor is not on the autoscaler",
 	maxReplicasTooLow:                  "maxReplicas is too low for the next day",
+	stillLowered:                       "minReplicas is still below your own value",
 	budgetLimited:                      "The budget limits the floor",
 	string(schemas.OverBudget):         "The floor is over the budget",
 	string(schemas.InvalidPolicy):      "The ScalingPolicy is not valid",
@@ -43,6 +45,8 @@ func attentionOf(c *wire.Component, f *facts, now time.Time) string {
 	switch {
 	case c.PolicyError != "":
 		return string(schemas.InvalidPolicy)
+	case c.Policy.Mode != schemas.Auto && c.Recorded != nil && c.AutoscalerMin != nil && *c.AutoscalerMin < c.Recorded.Own:
+		return stillLowered
 	case c.Policy.Mode == schemas.Off:
 		return ""
 	case c.Target != nil && (c.Target.Conflict != "" || !c.Target.Scalable):

@@ -19,3 +19,17 @@ func TestAFloorThatRisesInStepsIsLostOnlyAfterAReset(t *testing.T) {
 		}
 	}
 }
+
+// A read-only installation cannot restore a minimum that was lowered before.
+func TestAMinimumThatStaysLoweredNeedsAttention(t *testing.T) {
+	for _, tt := range []struct {
+		mode schemas.Mode
+		has  int32
+		want string
+	}{{schemas.Shadow, 3, stillLowered}, {schemas.Off, 3, stillLowered}, {schemas.Shadow, 10, ""}, {schemas.Auto, 3, ""}} {
+		c := &wire.Component{Policy: wire.Policy{Mode: tt.mode}, AutoscalerMin: &tt.has, Recorded: &wire.RecordedFloors{Own: 10}}
+		if got := attentionOf(c, &facts{}, time.Time{}); got != tt.want {
+			t.Errorf("in mode %s with %d of 10 replicas, the cause is %q, want %q", tt.mode, tt.has, got, tt.want)
+		}
+	}
+}

@@ -38,6 +38,7 @@ const reasons = {
 // troubles are the causes for attention that are not the reason of a decision.
 const troubles = {
   FloorNotWritten: {title: 'Floor not written', look: 'warn', text: 'The floor is not on the autoscaler.'},
+  StillLowered: {title: 'Still lowered', look: 'warn', text: 'The autoscaler still has an off-peak minimum, although the mode is not Auto. selfscale release --all restores your own minReplicas.'},
   MaxReplicasTooLow: {title: 'Max too low', look: 'warn', text: 'The forecast of the next day needs more pods than maxReplicas allows.'},
   BudgetLimited: {title: 'Limited by budget', look: 'warn', text: 'The budget has limited the floors.'},
 };
