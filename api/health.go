@@ -65,7 +65,11 @@ func (s *Server) checkPause(ctx context.Context, h *health) {
 	if !ok {
 		return
 	}
-	switch left, err := overridesInScope(ctx, lister); {
+	left, err := overridesInScope(ctx, lister)
+	if len(left.Unread) > 0 {
+		h.problem("It is unknown whether the pause has restored the autoscalers in these namespaces, because they are deleted or may not be read: %s.", strings.Join(left.Unread, ", "))
+	}
+	switch {
 	case err != nil:
 		h.problem("It is unknown whether the pause has restored the autoscalers, because they cannot be read. %s", s.detail(ctx, err.Error()))
 	case len(left.Items) > 0:

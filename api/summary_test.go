@@ -129,6 +129,9 @@ func TestAPauseThatHasNotReachedTheAutoscalersIsAProblem(t *testing.T) {
 		if !strings.Contains(got.body, `"healthy":false`) || !strings.Contains(got.body, "The pause has not yet restored "+want) {
 			t.Errorf("%s gets %s", user, got.body)
 		}
+		if named := strings.Contains(got.body, "may not be read: a-secret"); named != (user == "admin") {
+			t.Errorf("only the admin must learn of the namespace that was not read, but %s gets %s", user, got.body)
+		}
 	}
 }
 

@@ -122,7 +122,8 @@ func (p *Past) needs(stretches []stretch, ready []int32) []float64 {
 func (p *Past) end(from int) int {
 	setup, to := p.Setups[from], from+1
 	for ; to < len(p.Setups); to++ {
-		if next := p.Setups[to]; next != setup && (next == nil || setup == nil || lasting(next) != lasting(setup)) {
+		// The minutes of a bucket share one setup, which is compared once.
+		if next := p.Setups[to]; next != p.Setups[to-1] && (next == nil || setup == nil || lasting(next) != lasting(setup)) {
 			break
 		}
 	}
