@@ -23,6 +23,8 @@ type Usage struct {
 	Load, Backlog []float64
 	// Pods counts all pods, and Ready those that are.
 	Pods, Ready []float64
+	// Missed is above 0 in each minute in which the workload missed its SLO.
+	Missed []float64
 	// IdleCPU and PodMemory are what a longer time has shown of each pod, if these minutes are too few
 	// for that. Both are optional.
 	IdleCPU   float64
@@ -81,7 +83,7 @@ func Describe(s *schemas.Setup, p schemas.Policy, u Usage) (*Workload, error) {
 	w := &Workload{
 		Demand: map[schemas.Resource]Trace{}, Requests: schemas.Requests{}, Utilization: map[schemas.Resource]float64{}, Capacity: map[schemas.Resource]schemas.Capacity{},
 		MinReplicas: s.MinReplicas, MaxReplicas: s.MaxReplicas, StartUp: cmp.Or(time.Duration(s.StartUp), p.LeadTime),
-		CPULimit: s.CPULimit, StartCPU: s.StartCPU, Serving: Trace{u.Start, u.Ready},
+		CPULimit: s.CPULimit, StartCPU: s.StartCPU, Serving: Trace{u.Start, u.Ready}, Missed: Trace{u.Start, u.Missed},
 	}
 	w.WarmUp = *cmp.Or(s.WarmUp, &schemas.WarmUp{})
 	for _, firstReady := range s.Rollouts {

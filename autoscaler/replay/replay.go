@@ -121,6 +121,8 @@ type Workload struct {
 	Memory *schemas.PodMemory
 	// Serving is the number of pods that have really served the demand, where that is known.
 	Serving Trace
+	// Missed is [Usage.Missed]. An off-peak minimum ends with each miss.
+	Missed Trace
 
 	// QueueTarget is the length of the queue that the autoscaler wants for each pod, or 0. The
 	// demand for the metric is then the work that arrives in a second.

@@ -137,11 +137,27 @@ func (r *Review) quietLoads() []float64 {
 		end := r.start.Add(time.Duration(i) * schemas.DefaultStep)
 		past := series.Slice(0, series.Index(end))
 		rolledOut := slices.ContainsFunc(p.Workload.Rollouts, func(at time.Time) bool { return at.Before(end) && end.Sub(at) < offpeak.Recent })
-		if load, doubt := offpeak.Load(&past, ahead); doubt == "" && past.End().Equal(end) && !rolledOut {
+		if load, doubt := offpeak.Load(&past, ahead); doubt == "" && past.End().Equal(end) && !rolledOut && !p.missedBefore(end, offpeak.Recent) {
 			r.made.quiet[i] = load
 		}
 	}
 	return r.made.quiet
+}
+
+// missedBefore reports whether the workload has missed its SLO in some time before an end.
+func (p *Past) missedBefore(end time.Time, within time.Duration) bool {
+	for at := end.Add(-within); at.Before(end); at = at.Add(time.Minute) {
+		if p.Workload.Missed.At(at) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// doubted reports whether the controller would end an off-peak minimum, from what it has seen up to a time.
+func (p *Past) doubted(minimum int32, perPod float64, seen time.Time) bool {
+	readings := p.readings()
+	return p.Workload.Missed.At(seen) > 0 || floor.Doubt(minimum, perPod, []float64{readings.At(seen.Add(-time.Minute)), readings.At(seen)}) != ""
 }
 
 // minimums returns the function for [replay.Override.Minimum] under a setting, or nil. As in an installation, a
@@ -153,7 +169,7 @@ func (r *Review) minimums(s setting, scheduled []int32) func(minute int) int32 {
 		return nil
 	}
 	const every = int(schemas.DefaultStep / time.Minute)
-	loads, readings, perPod := r.quietLoads(), p.readings(), p.perPod(p.load(), p.capacity(p.load()))
+	loads, perPod := r.quietLoads(), p.perPod(p.load(), p.capacity(p.load()))
 	var decided int32
 	var lowered bool
 	backoff := 0 // the first minute after it
@@ -165,7 +181,7 @@ func (r *Review) minimums(s setting, scheduled []int32) func(minute int) int32 {
 			}
 			lowered = minute >= backoff
 		}
-		if 0 < decided && decided < p.Workload.MinReplicas && floor.Doubt(decided, perPod, []float64{readings.At(r.seen(minute - 1)), readings.At(r.seen(minute))}) != "" {
+		if 0 < decided && decided < p.Workload.MinReplicas && p.doubted(decided, perPod, r.seen(minute)) {
 			lowered = false
 			backoff = minute + int(floor.DoubtBackoff/time.Minute)
 		}

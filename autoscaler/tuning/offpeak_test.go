@@ -78,7 +78,9 @@ func TestAReplayHasTheUsersMinimumBackBeforeTheLoad(t *testing.T) {
 	}
 	policy := sizedForTheDay(0)
 	policy.MinReplicas = 20
-	w, err := replay.Describe(replay.SetupOf(&policy, schemas.Requests{schemas.CPU: .5}), policy, replay.Usage{Start: start, CPU: values})
+	missed := make([]float64, len(values))
+	missed[len(missed)-19*60] = 1 // at 05:00
+	w, err := replay.Describe(replay.SetupOf(&policy, schemas.Requests{schemas.CPU: .5}), policy, replay.Usage{Start: start, CPU: values, Missed: missed})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +91,7 @@ func TestAReplayHasTheUsersMinimumBackBeforeTheLoad(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for at, want := range map[string]int32{"01:30": 4, "02:30": 20, "03:30": 4, "07:10": 4, "07:35": 20, "18:50": 20, "19:30": 4} {
+	for at, want := range map[string]int32{"01:30": 4, "02:30": 20, "03:30": 4, "04:59": 4, "05:05": 20, "06:00": 20, "06:30": 4, "07:10": 4, "07:35": 20, "18:50": 20, "19:30": 4} {
 		if got[at] != want {
 			t.Errorf("at %s, minReplicas is %d, want %d", at, got[at], want)
 		}

@@ -237,7 +237,7 @@ func choose(d *schemas.Decision, h *schemas.History, week *measured, before *sch
 	}
 	w, err := replay.Describe(described, *p, replay.Usage{
 		Start: end.Add(-Days * day), CPU: week.CPU, Memory: week.Memory, Load: ofMetric(week.Load, h.Series[schemas.Custom]), Backlog: week.Backlog,
-		Pods: replay.Counts(week.scaled.Pods), Ready: replay.Counts(week.scaled.Ready),
+		Pods: replay.Counts(week.scaled.Pods), Ready: replay.Counts(week.scaled.Ready), Missed: week.scaled.MissedOf(p),
 	})
 	if err != nil {
 		return nil, err

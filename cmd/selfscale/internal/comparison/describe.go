@@ -16,7 +16,7 @@ func (w *Subject) describe(start time.Time) (*savings.Workload, error) {
 	(&schemas.Settings{PeakUtilization: w.Capacity}).Overlay(&policy)
 	measured := w.measuredPolicy()
 	policy.SLOCapacity, policy.SLOCapacityFrom = measured.SLOCapacity, measured.SLOCapacityFrom
-	usage := replay.Usage{Start: start, CPU: widen(w.CPU), Memory: widen(w.Memory), Pods: widen(w.Replicas), Ready: widen(w.Ready), Load: widen(w.Load), Backlog: widen(w.Backlog)}
+	usage := replay.Usage{Start: start, CPU: widen(w.CPU), Memory: widen(w.Memory), Pods: widen(w.Replicas), Ready: widen(w.Ready), Load: widen(w.Load), Backlog: widen(w.Backlog), Missed: widen(w.Missed)}
 	setup := &schemas.Setup{
 		MinReplicas: w.MinReplicas, MaxReplicas: w.MaxReplicas, Requests: w.Requests, CPULimit: w.CPULimit, Utilization: w.Targets,
 		Behavior: replay.SpellBehavior(w.Behavior), StartUp: schemas.Duration(w.LeadTime), Triggers: w.Triggers,

@@ -37,6 +37,9 @@ func (x *trial) replayed(t *testing.T, id schemas.ComponentID) float64 {
 	usage, setup := x.twins.Measured(id, x.days*dayLong)
 	policy := schemas.DefaultPolicy()
 	x.twins.Workload(id).State(&policy)
+	if o := x.twins.Workload(id).Objective; o != nil {
+		usage.Missed = x.twins.RecentMisses(id, o.Query, len(usage.CPU))
+	}
 	w, err := replay.Describe(setup, policy, usage)
 	check(t, err)
 	tried := schemas.DefaultPolicy()
