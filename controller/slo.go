@@ -54,6 +54,9 @@ func (c *Controller) missingSLO(ctx context.Context, decisions map[schemas.Compo
 // tellTarget notifies of what a new decision changes about the target of its component, with the evidence. Both
 // decisions may be nil.
 func (c *Controller) tellTarget(before, d *schemas.Decision) {
+	if x := lastWithdrawal(d); before == nil && d != nil && x.At.Equal(d.Time) { // it came while no controller ran
+		c.notify(d.Component, true, "TargetWithdrawn", x.Message)
+	}
 	if before == nil || d == nil || !d.Time.After(before.Time) {
 		return
 	}
@@ -81,9 +84,9 @@ func writtenTarget(d *schemas.Decision) float64 {
 	return d.Policy.TunedTarget
 }
 
-// lastWithdrawal returns the newest one of a decision, or the zero value.
+// lastWithdrawal returns the newest one of a decision, which may be nil, or the zero value.
 func lastWithdrawal(d *schemas.Decision) schemas.Withdrawal {
-	if d.Watch == nil || len(d.Watch.Withdrawals) == 0 {
+	if d == nil || d.Watch == nil || len(d.Watch.Withdrawals) == 0 {
 		return schemas.Withdrawal{}
 	}
 	return d.Watch.Withdrawals[len(d.Watch.Withdrawals)-1]

@@ -43,3 +43,21 @@ func TestEachMoveOfATargetHasOneEventWithItsEvidence(t *testing.T) {
 		same(t, "the Events of run "+now.Format("15:04"), step.want, strings.Join(told, "; "))
 	}
 }
+
+func TestAControllerThatStartsTellsOfTheWithdrawalOfTheNewestRun(t *testing.T) {
+	for at, want := range map[time.Time]string{noon: "TargetWithdrawn web: it missed 9 minutes", noon.Add(-time.Hour): ""} {
+		w := newWorld(t)
+		w.cluster.components = []controller.Component{{ID: web("web"), Mode: schemas.Auto}}
+		w.at(noon.Format("15:04"))
+		d := schemas.Decision{
+			Component: web("web"), Time: noon, Policy: schemas.DefaultPolicy(), Expires: noon.Add(time.Hour), Reason: schemas.FloorKept, Applied: true,
+			Watch: &schemas.TargetWatch{Withdrawals: []schemas.Withdrawal{{At: at, Message: "it missed 9 minutes"}}},
+		}
+		d.Policy.Mode = schemas.Auto
+		_, _, err := forecasts.Write(t.Context(), w.store, "test", forecasts.Set{Run: w.run(), Now: noon, DataUntil: noon, Decisions: []schemas.Decision{d}}, nil)
+		w.must(err)
+		w.turn("store", "components", "components")
+		told := slices.DeleteFunc(w.told(), func(text string) bool { return !strings.HasPrefix(text, "Target") })
+		same(t, "the Events for a withdrawal at "+at.Format("15:04"), want, strings.Join(told, "; "))
+	}
+}
