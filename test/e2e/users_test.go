@@ -99,7 +99,10 @@ func (r *release) scrapeOf(t *testing.T, u *users, request float64) string {
 		writeState(w, r.namespace, u.workload, request, pods)
 	}))
 	t.Cleanup(server.Close)
-	return fmt.Sprintf("global: {scrape_interval: 10s}\nscrape_configs: [{job_name: shop, static_configs: [{targets: [%q]}]}]\n", server.Listener.Addr())
+	// The made-up days before have no job. With one, these other pods of the same workload would be those of a second cluster.
+	return fmt.Sprintf(`global: {scrape_interval: 10s}
+scrape_configs: [{job_name: shop, static_configs: [{targets: [%q]}], metric_relabel_configs: [{action: labeldrop, regex: job}]}]
+`, server.Listener.Addr())
 }
 
 // writeState writes what kube-state-metrics would say of the pods of a Deployment. Each line of pods has the name of
