@@ -62,7 +62,8 @@ func gather(fair []point, background float64) (edge, bool) {
 }
 
 // compare calls each for the points above a usage, with the share of misses among their peers. A point whose load
-// cooler pods have hardly ever had is left out. The points have the highest load first.
+// cooler pods have hardly ever had is left out, and so is one whose load they mostly miss, too: the few that met the SLO
+// may only have been warming up. The points have the highest load first.
 func compare(busiest []point, usage int32, each func(p point, expected float64)) {
 	var peers [mostPeers]float64
 	seen, missed := 0, 0.
@@ -71,8 +72,8 @@ func compare(busiest []point, usage int32, each func(p point, expected float64))
 			missed += value(p) - peers[seen%mostPeers]
 			peers[seen%mostPeers] = value(p)
 			seen++
-		} else if seen >= fewestPeers {
-			each(p, missed/float64(min(seen, mostPeers)))
+		} else if expected := missed / float64(min(seen, mostPeers)); seen >= fewestPeers && expected <= .5 {
+			each(p, expected)
 		}
 	}
 }

@@ -125,6 +125,25 @@ func TestIdlePodsAreNoEvidenceThatMorePodsHelp(t *testing.T) {
 	}
 }
 
+// A burst doubles the pods for a few minutes on each day. In the first of them they warm up, which looks like load.
+func TestPodsThatWarmUpAreNoEvidenceThatMorePodsHelp(t *testing.T) {
+	h := history(0, 7, .7)
+	for m, load := range h.CPU {
+		h.Ready[m] = 100
+		if minute := m%day - 12*60; minute == 0 {
+			h.Ready[m], h.CPU[m], load = 200, 30, 15
+		} else if minute == 1 || minute == 2 {
+			h.Ready[m], h.CPU[m], load = 200, 30, 30
+		}
+		if load > 17 {
+			h.Missed[m] = 1
+		}
+	}
+	if e := slo.Measure(h, nil); e.Capacity != 0 {
+		t.Errorf("a slow database gives the capacity %d", e.Capacity)
+	}
+}
+
 func TestAQueryMayLookBack(t *testing.T) {
 	h := history(1, 7, .7, above(.9))
 	late := make([]float64, len(h.Missed))
