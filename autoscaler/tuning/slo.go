@@ -136,3 +136,9 @@ func (p *Past) informed() bool {
 	e := p.Evidence
 	return e != nil && (e.Proven > 0 || e.Capacity > 0) && p.load() == schemas.CPU && p.Workload.Capacity[schemas.CPU].From != schemas.FromPolicy
 }
+
+// sparesEachMinute reports whether a target must have no more bad minutes than the user's own. The further steps of an
+// SLO are for savings that cost none. And with a measured capacity, each bad minute is a miss of the SLO.
+func (p *Past) sparesEachMinute(target, own float64) bool {
+	return p.informed() && (target > schemas.HighestTarget(own) || p.Evidence.Capacity > 0)
+}

@@ -338,8 +338,8 @@ func (s *search) allows(o *schemas.Outcome) bool {
 	switch {
 	case o.Short > s.alone.Short+few:
 		return false
-	case o.Short > s.alone.Short && o.Target > schemas.HighestTarget(s.alone.Target) && s.review.past.informed():
-		return false // the further steps of an SLO are for savings that cost no minute
+	case o.Short > s.alone.Short && s.review.past.sparesEachMinute(o.Target, s.alone.Target):
+		return false
 	case s.alone.Short <= calm && o.Hours > s.alone.Hours:
 		return false // there is nothing to gain for more money
 	case s.review.past.guessed() && o.Hot > s.alone.Hot+few:
