@@ -47,7 +47,7 @@ E2E := $(FILTERED) -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|OffPeak|SLO|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-argocd test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-mixtures test-settings test-slo test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-off-peak e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity test-off-peak e2e-off-peak
+.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-argocd test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-settings test-slo test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-off-peak e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
 
 ##@ Everyday
 
@@ -214,9 +214,6 @@ test-ceiling: ## run the closed loop with 200 mixtures without a ceiling of core
 test-crossing: ## cross modes, events, pauses, restarts and refusals at random, with CROSSINGS=500 seeds or only SEEDS=7,16 (about 15 minutes)
 	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopCrossesTheFeatures$$' ./cmd/selfscale/internal/serve -args $(if $(SEEDS),-crossing-seeds '$(SEEDS)' -crossing-log,-crossings '$(or $(CROSSINGS),500)')
 
-test-mixtures: ## run the closed loop with 200 seeded mixtures of pods, autoscalers and loads (about 20 minutes)
-	$(MAKE) test-closed-loop LOOP='-mixtures 200'
-
 # Each line is one run, and two run at once. One that fails stops no other.
 NEW ?= 3001-3100
 BOTH := -with-slo -off-peak-min 3
@@ -224,11 +221,8 @@ test-settings: ## run 200 mixtures and the seeds NEW=3001-3100 without and with 
 	printf '%s\n' '$(NEW) $(BOTH)' '$(NEW)' '0-99 $(BOTH)' '0-99' '100-199 $(BOTH)' '100-199' '1001-1020 $(BOTH) -budget 20' '1001-1020 -budget 20' | \
 		GOGC=200 xargs -L 1 -P 2 $(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithMixtures$$' ./cmd/selfscale/internal/serve -args -seeds
 
-test-slo: ## measure the setting slo in the closed loop, on the demo's workloads and on 40 mixtures (about 40 minutes)
-	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWith(SLO|Mixtures$$)' ./cmd/selfscale/internal/serve -args -slo 1 -long -with-slo -mixtures 40 $(LOOP)
-
-test-off-peak: ## run 12 of the mixtures with a minReplicas for the day, and an off-peak minimum (about 3 minutes)
-	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithMixtures$$' ./cmd/selfscale/internal/serve -args -mixtures 12 -off-peak-min 3 $(LOOP)
+test-slo: ## measure the setting slo in the closed loop, on the demo's workloads (about 40 minutes)
+	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithSLO' ./cmd/selfscale/internal/serve -args -slo 1 -long $(LOOP)
 
 test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Prometheus (at most 2 hours)
 	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH"; cd test/report && $(GO) test -count=1 -timeout 2h -tags report -v . -args -workloads '$(or $(WORKLOADS),25)'
