@@ -9,6 +9,7 @@ import (
 	"github.com/self-scaling/self-scaling/autoscaler/internal/flatness"
 	"github.com/self-scaling/self-scaling/autoscaler/live"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
+	"github.com/self-scaling/self-scaling/internal/slo"
 	"github.com/self-scaling/self-scaling/schemas"
 	"github.com/self-scaling/self-scaling/store/samples"
 )
@@ -58,7 +59,9 @@ func (m *measured) plateau(d *schemas.Decision, start time.Time) *schemas.Level 
 	watch := plateauWatch{policy: &d.Policy, request: m.scaled.Setup().Requests[schemas.CPU], from: d.Time.Truncate(schemas.DefaultStep), level: d.Plateau}
 	missed := m.scaled.MissedOf(&d.Policy)
 	for i, cpu := range m.CPU {
-		watch.add(cpu, m.scaled.Ready[i], missed != nil && missed[i] == 0, start.Add(time.Duration(i)*time.Minute))
+		ready := m.scaled.Ready[i]
+		served := missed != nil && (missed[i] == 0 || slo.Overloaded(evidenceOf(d), cpu, d.IdleCPU, ready))
+		watch.add(cpu, ready, served, start.Add(time.Duration(i)*time.Minute))
 	}
 	return watch.level
 }
@@ -76,7 +79,7 @@ type plateauWatch struct {
 }
 
 // add takes the cores that some Ready pods use together. Pods that have met an SLO in that minute are not stuck,
-// however flat their usage is.
+// however flat their usage is. Neither are those that have missed it through no fault of theirs.
 func (w *plateauWatch) add(cpu float64, ready int32, met bool, at time.Time) {
 	share := cpu / float64(ready) / w.request
 	if ready <= 0 {

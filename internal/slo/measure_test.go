@@ -256,3 +256,25 @@ func TestTheBinsHaveEachMinute(t *testing.T) {
 		t.Errorf("the bins have %d minutes, and %d of %d missed ones", minutes, missed, e.Missed)
 	}
 }
+
+func TestOnlyALoadThatCoolPodsMissIsAnOverload(t *testing.T) {
+	e := &schemas.Evidence{Request: .5, Held: 70, Load: 3}
+	for name, tt := range map[string]struct {
+		e     *schemas.Evidence
+		cpu   float64
+		ready int32
+		want  bool
+	}{
+		"a high load on pods that have served more": {e, 3.3, 10, true},
+		"pods that were never seen that hot":        {e, 3.6, 10, false},
+		"a load that is high only with idle CPU":    {e, 3.1, 10, false},
+		"an unknown usage":                          {e, math.NaN(), 10, false},
+		"unknown pods":                              {e, 3.3, -1, false},
+		"no load at which cool pods miss":           {&schemas.Evidence{Request: .5, Held: 70}, 3.3, 10, false},
+		"no evidence":                               {nil, 3.3, 10, false},
+	} {
+		if got := slo.Overloaded(tt.e, tt.cpu, .02, tt.ready); got != tt.want {
+			t.Errorf("with %s, Overloaded is %t", name, got)
+		}
+	}
+}

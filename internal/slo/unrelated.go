@@ -5,6 +5,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"github.com/self-scaling/self-scaling/schemas"
 )
 
 // This file finds the misses that more pods would not have prevented.
@@ -65,6 +67,14 @@ func overload(all []point, cool float64) float64 {
 		return 0
 	}
 	return math.Floor(1e3*busiest[last].load) / 1e3
+}
+
+// Overloaded reports whether only the total load explains a miss: it is one at which cool pods miss, too, and each pod
+// uses no more than pods have served well. CPU is the cores of all Ready pods, and idle what one uses without load. The
+// evidence may be nil.
+func Overloaded(e *schemas.Evidence, cpu, idle float64, ready int32) bool {
+	pods := float64(ready)
+	return e != nil && e.Load > 0 && cpu-idle*pods >= e.Load && 100*cpu <= float64(e.Held)*e.Request*pods
 }
 
 // byLoad returns the points with the highest load first.
