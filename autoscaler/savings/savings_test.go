@@ -218,3 +218,22 @@ func TestEveryWayIsTriedOnTheSameDays(t *testing.T) {
 		t.Error("ten pods were enough for 18")
 	}
 }
+
+// Pods were added on the fifth day for a reason that the usage does not show, and their memory has kept them.
+func TestNoWaySavesThePodsThatMemoryKeeps(t *testing.T) {
+	w := workload(2, 50, .8, steady)
+	minutes := len(w.Demand[schemas.CPU].Values)
+	w.Requests[schemas.Memory] = 1000
+	w.Utilization[schemas.Memory] = .8
+	w.Memory = &schemas.PodMemory{Own: 850}
+	w.Demand[schemas.Memory] = replay.Trace{Start: start, Values: make([]float64, minutes)}
+	const before = 4 * 24 * 60
+	w.Serving = replay.Trace{Start: start, Values: slices.Concat(slices.Repeat([]float64{12}, before), slices.Repeat([]float64{40}, minutes-before))}
+	all, err := savings.Try(w, from, to, []savings.Way{{}, {Floors: savings.Forecast, Price: tuning.Balanced}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if alone, with := all[0].ReplicaMinutes, all[1].ReplicaMinutes; with < alone {
+		t.Errorf("floors cost %g replica-minutes, and the autoscaler alone %g", with, alone)
+	}
+}
