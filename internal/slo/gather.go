@@ -17,6 +17,8 @@ const (
 	surprise = 9
 	// leastChance is the share of misses that chance is always granted.
 	leastChance = .02
+	// mostly is the share of misses among the peers above which more pods do not seem to help.
+	mostly = .5
 )
 
 // edge is where misses begin to gather. The minutes do not tell the usages from low to high apart.
@@ -62,8 +64,7 @@ func gather(fair []point, background float64) (edge, bool) {
 }
 
 // compare calls each for the points above a usage, with the share of misses among their peers. A point whose load
-// cooler pods have hardly ever had is left out, and so is one whose load they mostly miss, too: the few that met the SLO
-// may only have been warming up. The points have the highest load first.
+// cooler pods have hardly ever had is left out. The points have the highest load first.
 func compare(busiest []point, usage int32, each func(p point, expected float64)) {
 	var peers [mostPeers]float64
 	seen, missed := 0, 0.
@@ -72,8 +73,8 @@ func compare(busiest []point, usage int32, each func(p point, expected float64))
 			missed += value(p) - peers[seen%mostPeers]
 			peers[seen%mostPeers] = value(p)
 			seen++
-		} else if expected := missed / float64(min(seen, mostPeers)); seen >= fewestPeers && expected <= .5 {
-			each(p, expected)
+		} else if seen >= fewestPeers {
+			each(p, missed/float64(min(seen, mostPeers)))
 		}
 	}
 }
@@ -112,6 +113,9 @@ func beyondChance(busiest []point, usage int32, background float64) bool {
 		}
 	}
 	observed, expected = observed/n, max(expected/n, background, leastChance)
+	if expected > mostly { // the few peers that have met the SLO may only have been warming up, which looks like load
+		return false
+	}
 	return withMisses >= fewestHours && observed-expected > tolerable*(1-expected) && n*divergence(observed, expected) >= surprise
 }
 
