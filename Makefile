@@ -211,7 +211,7 @@ test-versity: ## run the store's suite against Versity S3 Gateway, and compose.y
 test-ceiling: ## run the closed loop with 200 mixtures without a ceiling of cores, and under half their peak (about 10 minutes)
 	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopUnderOneCeiling$$' ./cmd/selfscale/internal/serve -args -mixtures 200
 
-test-crossing: ## cross modes, events, pauses, restarts and refusals at random, with CROSSINGS=500 seeds or only SEEDS=7,16 (about 15 minutes)
+test-crossing: ## cross modes, events, pauses, restarts and refusals at random, with CROSSINGS=500 seeds or only SEEDS=7,16 (about 22 minutes)
 	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopCrossesTheFeatures$$' ./cmd/selfscale/internal/serve -args $(if $(SEEDS),-crossing-seeds '$(SEEDS)' -crossing-log,-crossings '$(or $(CROSSINGS),500)')
 
 # Each line is one run, and two run at once. One that fails stops no other.
@@ -221,7 +221,7 @@ test-settings: ## run 200 mixtures and the seeds NEW=3001-3100 without and with 
 	printf '%s\n' '$(NEW) $(BOTH)' '$(NEW)' '0-99 $(BOTH)' '0-99' '100-199 $(BOTH)' '100-199' '1001-1020 $(BOTH) -budget 20' '1001-1020 -budget 20' | \
 		GOGC=200 xargs -L 1 -P 2 $(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithMixtures$$' ./cmd/selfscale/internal/serve -args -seeds
 
-test-slo: ## measure the setting slo in the closed loop, on the demo's workloads (about 40 minutes)
+test-slo: ## measure the setting slo in the closed loop, on the demo's workloads (about 22 minutes)
 	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithSLO' ./cmd/selfscale/internal/serve -args -slo 1 -long $(LOOP)
 
 test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Prometheus (at most 2 hours)
