@@ -39,8 +39,9 @@ type Options struct {
 // from a cache. Otherwise, every call lists them.
 type Source struct {
 	Options
-	Cache  *watch.Cache
-	paused atomic.Bool
+	Cache *watch.Cache
+	// pauseRead says that paused is not older than the cache.
+	paused, pauseRead atomic.Bool
 
 	mu     sync.Mutex
 	last   *Set
@@ -64,6 +65,7 @@ const pauseInterval = 3 * time.Second
 func (s *Source) Run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
+	s.pauseRead.Store(false)
 	all.Go(func() { s.Cache.Run(ctx) })
 	failed := false
 	wait.UntilWithContext(ctx, func(ctx context.Context) {
@@ -86,6 +88,9 @@ func (s *Source) readPause(ctx context.Context) error {
 		s.Log.Info("the pause of all services has changed", "paused", paused)
 		s.Changed()
 	}
+	if err == nil || cluster.IsForbidden(err) { // Roles that were written for an earlier release lack the right
+		s.pauseRead.Store(true)
+	}
 	return err
 }
 
@@ -97,10 +102,11 @@ func (s *Source) policies(all []*v1alpha1.ScalingPolicy, unreadable map[string]e
 	return p
 }
 
-// CachedPolicies returns the policies of the cache, or nil if it has none.
+// CachedPolicies returns the policies of the cache, or nil if it has none. It has none before the first look for a
+// pause, because they would all count as not paused.
 func (s *Source) CachedPolicies() *Policies {
 	all, unreadable, ok := s.Cache.ListPolicies()
-	if !ok {
+	if !ok || !s.pauseRead.Load() {
 		return nil
 	}
 	return s.policies(all, unreadable)
@@ -112,7 +118,7 @@ func (s *Source) ListPolicies(ctx context.Context) (*Policies, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.readPause(ctx); err != nil && !cluster.IsForbidden(err) { // Roles that were written for an earlier release lack the right
+	if err := s.readPause(ctx); err != nil && !cluster.IsForbidden(err) {
 		return nil, err
 	}
 	return s.policies(all, unreadable), nil

@@ -34,7 +34,7 @@ import (
 
 var (
 	crossings     = flag.Int("crossings", -1, "run the crossing of features with the seeds from 1 to this `number`")
-	crossingSeeds = flag.String("crossing-seeds", "1,6,10,12,72,129,185", "`seeds` of the crossing of features, unless -crossings is given")
+	crossingSeeds = flag.String("crossing-seeds", "1,6,10,12,72,129,185,288", "`seeds` of the crossing of features, unless -crossings is given")
 	crossingLog   = flag.Bool("crossing-log", false, "print the log of the controller among the steps of a crossing")
 )
 
