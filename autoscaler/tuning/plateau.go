@@ -60,7 +60,7 @@ func (m *measured) plateau(d *schemas.Decision, start time.Time) *schemas.Level 
 	missed := m.scaled.MissedOf(&d.Policy)
 	for i, cpu := range m.CPU {
 		ready := m.scaled.Ready[i]
-		served := missed != nil && (missed[i] == 0 || slo.Overloaded(evidenceOf(d), cpu, d.IdleCPU, ready))
+		served := missed != nil && (missed[i] == 0 || missed[i] > 0 && slo.Overloaded(evidenceOf(d), cpu, d.IdleCPU, ready))
 		watch.add(cpu, ready, served, start.Add(time.Duration(i)*time.Minute))
 	}
 	return watch.level

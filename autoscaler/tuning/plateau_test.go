@@ -1,6 +1,7 @@
 package tuning_test
 
 import (
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -66,6 +67,38 @@ func TestAPlateauEndsIfMorePodsUseTheSameTotal(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := schemas.Decision{Component: component("web"), Time: today.Add(-schemas.DefaultStep), Policy: policy(), Applied: true, Plateau: &schemas.Level{Cores: .42, At: found}}
+		if got, err := tuning.Plateaus(t.Context(), snapshot, []schemas.Decision{d}, today); err != nil || (len(got) > 0) != tt.want {
+			t.Errorf("%s: %v, %v; want a plateau: %t", name, got, err, tt.want)
+		}
+	}
+}
+
+// Ten pods of half a core are flat at 4.2 cores. That is a load at which cooler pods miss the SLO, too.
+func TestOnlyAnAnswerOfTheSLOExcusesFlatUsage(t *testing.T) {
+	p := policy()
+	p.SLO, p.CPUUtilization, p.TunedTarget = "late", .7, .8
+	for name, tt := range map[string]struct {
+		missed, overload float64
+		want             bool
+	}{
+		"met":                   {0, 0, false},
+		"missed":                {1, 0, true},
+		"missed in an overload": {1, 4, false},
+		"unknown":               {math.NaN(), 4, true},
+	} {
+		store := stored(t, p, map[string]func(time.Time) float64{"web": func(time.Time) float64 { return 4.2 }}, scaledBy(func(string, *schemas.Setup) {}), func(s *schemas.Sample) {
+			s.SLO, s.Missed = p.SLOName(), slices.Repeat([]float64{tt.missed}, 15)
+			s.Missed[0] = 0
+			if s.Start.After(today.Add(-time.Hour)) {
+				s.Missed[0] = tt.missed
+			}
+		})
+		snapshot, err := samples.New(store, samples.Options{}).Snapshot(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := schemas.Decision{Component: component("web"), Time: today.Add(-schemas.DefaultStep), Policy: p, Applied: true}
+		d.SLO = &schemas.SLOStatus{Evidence: &schemas.Evidence{Request: .5, Held: 90, Load: tt.overload}}
 		if got, err := tuning.Plateaus(t.Context(), snapshot, []schemas.Decision{d}, today); err != nil || (len(got) > 0) != tt.want {
 			t.Errorf("%s: %v, %v; want a plateau: %t", name, got, err, tt.want)
 		}
