@@ -40,7 +40,7 @@ func addEvidence(ctx context.Context, s *samples.Snapshot, ids []schemas.Compone
 // history returns the minutes from a start on, without those of ignored periods and of pods of another size.
 func (m *measured) history(d *schemas.Decision, start time.Time) *slo.History {
 	h := &slo.History{
-		Start: start, SLO: d.Policy.SLOName(), Request: m.scaled.Setup().Requests[schemas.CPU], Idle: m.idle(d),
+		Start: start, SLO: d.Policy.SLOName(), Request: m.scaled.Setup().Requests[schemas.CPU], Idle: m.idle(d, start.Add(slo.Days*day)),
 		CPU: d.Policy.Ignored.Blank(m.CPU, start, time.Minute), Ready: replay.Counts(m.scaled.Ready), Missed: m.scaled.MissedOf(&d.Policy),
 		Target: make([]float64, len(m.CPU)),
 	}
@@ -56,11 +56,8 @@ func (m *measured) history(d *schemas.Decision, start time.Time) *slo.History {
 
 // idle returns the cores that a pod uses without load, as the choice of the same night finds them. The decisions that
 // follow it compare their load with that of the evidence, so both must leave out the same.
-func (m *measured) idle(d *schemas.Decision) float64 {
-	from := len(m.CPU) - int(Days*day/time.Minute)
-	w, err := replay.Describe(m.scaled.Setup(), d.Policy, replay.Usage{
-		CPU: m.CPU[from:], Memory: m.Memory[from:], Pods: replay.Counts(m.scaled.Pods[from:]), Ready: replay.Counts(m.scaled.Ready[from:]),
-	})
+func (m *measured) idle(d *schemas.Decision, end time.Time) float64 {
+	w, err := replay.Describe(m.scaled.Setup(), d.Policy, m.lastWeek(d, end))
 	if err != nil { // then there is no choice either
 		return d.IdleCPU
 	}

@@ -192,10 +192,14 @@ func readLoads(ctx context.Context, s *samples.Snapshot, histories []schemas.His
 	return nil
 }
 
-// blank makes the usage of some periods unknown. Start is the time of the first minute.
-func (m *measured) blank(ignored schemas.IgnoredPeriods, start time.Time) {
-	for _, values := range []*[]float64{&m.CPU, &m.Memory, &m.Load, &m.Backlog} {
-		*values = ignored.Blank(*values, start, time.Minute)
+// lastWeek returns the [Days] before the end of what is known. The usage of the periods that a decision ignores is unknown.
+func (m *measured) lastWeek(d *schemas.Decision, end time.Time) replay.Usage {
+	start, ignored := end.Add(-Days*day), d.Ignored()
+	last := func(values []float64) []float64 { return values[max(0, len(values)-Days*minutesADay):] }
+	counted := func(values []float64) []float64 { return ignored.Blank(last(values), start, time.Minute) }
+	return replay.Usage{
+		Start: start, CPU: counted(m.CPU), Memory: counted(m.Memory), Load: counted(m.Load), Backlog: counted(m.Backlog),
+		Pods: last(replay.Counts(m.scaled.Pods)), Ready: last(replay.Counts(m.scaled.Ready)), Missed: last(m.scaled.MissedOf(&d.Policy)),
 	}
 }
 
@@ -228,17 +232,15 @@ func choose(d *schemas.Decision, h *schemas.History, week *measured, before *sch
 	p, ignored := &policy, d.Ignored()
 	tried := trial(p, evidence, d.Watch, end)
 	slo.SetCapacity(p, evidence, tried)
-	week.blank(ignored, end.Add(-Days*day))
+	usage := week.lastWeek(d, end)
+	usage.Load = ofMetric(usage.Load, h.Series[schemas.Custom])
 	described, setup := replay.SetupOf(p, h.Requests), week.scaled.Setup()
 	if setup != nil {
 		*described = *setup
 		described.MinReplicas, described.MaxReplicas = p.MinReplicas, p.MaxReplicas // those of the floors
 		startup.SetUsual(described, week.scaled.Setups)
 	}
-	w, err := replay.Describe(described, *p, replay.Usage{
-		Start: end.Add(-Days * day), CPU: week.CPU, Memory: week.Memory, Load: ofMetric(week.Load, h.Series[schemas.Custom]), Backlog: week.Backlog,
-		Pods: replay.Counts(week.scaled.Pods), Ready: replay.Counts(week.scaled.Ready), Missed: week.scaled.MissedOf(p),
-	})
+	w, err := replay.Describe(described, *p, usage)
 	if err != nil {
 		return nil, err
 	}
@@ -246,7 +248,7 @@ func choose(d *schemas.Decision, h *schemas.History, week *measured, before *sch
 		Workload: *w, Series: ignored.BlankSeries(h.Series), Ignored: ignored, End: end, LeadTime: p.LeadTime, Weights: pretrained.Weights(), Before: before,
 		MaxTarget: maxTarget(p, d.Watch, end), Evidence: evidence, Trial: tried,
 		MaxStep: p.MaxStep, Hold: p.Hold, Budget: p.Budget,
-		Measured: &replay.Trace{Start: w.Serving.Start, Values: week.CPU},
+		Measured: &replay.Trace{Start: w.Serving.Start, Values: usage.CPU},
 		Live:     mayFollow(p, h.Requests), KeepsWindow: w.Load() != schemas.CPU || !strings.HasPrefix(p.CPUUtilizationFrom, "HorizontalPodAutoscaler/"),
 	}
 	if start := end.Add(-minute.Span); week.followed.Metric == (w.Load() == schemas.Custom) {
