@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/self-scaling/self-scaling/autoscaler/hpa"
 	"github.com/self-scaling/self-scaling/autoscaler/replay"
 	"github.com/self-scaling/self-scaling/autoscaler/savings"
 	"github.com/self-scaling/self-scaling/autoscaler/tuning"
@@ -216,6 +217,26 @@ func TestEveryWayIsTriedOnTheSameDays(t *testing.T) {
 	}
 	if all[7].UnservableMinutes == 0 {
 		t.Error("ten pods were enough for 18")
+	}
+}
+
+func TestNoWaySavesThePodsOfAnAutoscalerThatNeverScalesDown(t *testing.T) {
+	w := workload(2, 50, .8, steady)
+	var err error
+	w.Behavior, err = replay.ParseBehavior([]byte(`{"scaleDown":{"selectPolicy":"Disabled"}}`), hpa.DefaultConfig())
+	if err != nil {
+		t.Fatal(err)
+	}
+	peak := int(from.Add(-3*24*time.Hour).Sub(start) / time.Minute)
+	for i := range 60 {
+		w.Demand[schemas.CPU].Values[peak+i] *= 2
+	}
+	all, err := savings.Try(w, from, to, []savings.Way{{}, {Floors: savings.Forecast, Quantile: .75}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if alone, with := all[0].ReplicaMinutes, all[1].ReplicaMinutes; with != alone {
+		t.Errorf("floors cost %g replica-minutes, and the autoscaler alone %g", with, alone)
 	}
 }
 

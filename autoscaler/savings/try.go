@@ -92,7 +92,7 @@ func Try(w *Workload, from, to time.Time, ways []Way) ([]replay.Totals, error) {
 			last = review
 			out[i], err = way.walk(changed, review, counted)
 		default:
-			start := from.Add(-runUp(changed))
+			start := from.Add(-tuning.Days * day) // as a review does: an autoscaler may keep the pods of an earlier peak
 			_, err = replay.Run(replay.Config{}, &changed.Workload, start, way.floors(changed, start, to), count)
 		}
 		if err != nil {
@@ -100,15 +100,6 @@ func Try(w *Workload, from, to time.Time, ways []Way) ([]replay.Totals, error) {
 		}
 	}
 	return out, nil
-}
-
-// runUp returns the time after which the autoscaler is in its stride. One that cannot scale down keeps the pods of any
-// earlier peak, so it starts when it does in a review.
-func runUp(w *Workload) time.Duration {
-	if w.MemoryBlocks() {
-		return tuning.Days * day
-	}
-	return day
 }
 
 // past returns what is known of a workload, under the policy of the way.
