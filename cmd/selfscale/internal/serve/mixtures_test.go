@@ -87,7 +87,7 @@ func TestClosedLoopWithMixtures(t *testing.T) {
 	if *only != "" && seeds == nil {
 		t.Fatalf("-seeds %q names no seed", *only)
 	}
-	tryMixtures(t, seeds, !*plain)
+	tryMixtures(t, seeds, variant{life: !*plain, slo: *withSLO, offPeak: *offPeak, budget: *budget})
 }
 
 // seedRange returns the seeds of a text such as 7 or 100-199.
@@ -110,12 +110,24 @@ func TestClosedLoopWithMixturesThatHaveFailed(t *testing.T) {
 	if !*long {
 		t.Skip("the flag -long runs it")
 	}
-	tryMixtures(t, []int{33, 98, 116, 124, 135, 142, 145, 146, 169, 182, 192}, false)
-	tryMixtures(t, []int{20, 32, 72, 78, 99, 116, 169, 173, 182, 184, 192}, true)
+	tryMixtures(t, []int{33, 98, 116, 124, 135, 142, 145, 146, 169, 182, 192}, variant{})
+	tryMixtures(t, []int{20, 32, 72, 78, 99, 116, 169, 173, 182, 184, 192}, variant{life: true})
+}
+
+// Seed 141 has no capacity to find behind its slow database, and neither have the pods of 3051, which warm up. With
+// 3060, a first step costs missed minutes. With 3093, idle CPU can make an overload look like the fault of a target.
+func TestClosedLoopWithBothSettingsInHardMixtures(t *testing.T) {
+	tryMixtures(t, []int{141, 3051, 3060, 3093}, variant{life: true, slo: true, offPeak: 3})
+}
+
+// variant is what the mixtures of a run have in common. An off-peak minimum or a budget of 0 is not set.
+type variant struct {
+	life, slo       bool
+	offPeak, budget int
 }
 
 // tryMixtures runs each mixture alone for a week, and with self-scaling for the second one.
-func tryMixtures(t *testing.T, seeds []int, withLife bool) {
+func tryMixtures(t *testing.T, seeds []int, v variant) {
 	if len(seeds) == 0 {
 		t.Skip("no mixture is selected")
 	}
@@ -125,15 +137,15 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 	changes := map[schemas.ComponentID]change{}
 	for i, seed := range seeds {
 		all[i], described[i] = mixture(seed, recorded)
-		if withLife {
+		if v.life {
 			at, text := lively(seed, &all[i])
 			changes[all[i].Component] = rollouts(at)
 			described[i] += text
 		}
-		if *offPeak > 0 {
+		if v.offPeak > 0 {
 			described[i] += sizeForTheDay(&all[i])
 		}
-		if *withSLO {
+		if v.slo {
 			described[i] += watched(seed, &all[i])
 		}
 	}
@@ -142,14 +154,14 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 			check(t, change(c, id, minute))
 		}
 	}}
-	if lowest := int32(*offPeak); lowest > 0 {
+	if lowest := int32(v.offPeak); lowest > 0 {
 		x.settings.OffPeakMinReplicas = &lowest
 	}
-	if percent := int32(*budget); percent > 0 {
+	if percent := int32(v.budget); percent > 0 {
 		x.settings.Budget = &percent
 	}
 	x.run(t, all)
-	if *withSLO {
+	if v.slo {
 		with, alone, worst := x.judgeMisses(t, all)
 		t.Logf("FIGURE %d mixtures with slo: %d missed minutes, alone %d; the worst has %+d", len(all), with, alone, worst)
 	}
@@ -160,7 +172,7 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 		if w.Component.Service == schemas.TuningApply {
 			said = above(report.Advised, report.Today)
 		}
-		if *offPeak > 0 {
+		if v.offPeak > 0 {
 			said = x.replayed(t, w.Component)
 		}
 		with, alone := x.bad(w.Component, 1)
@@ -177,5 +189,5 @@ func tryMixtures(t *testing.T, seeds []int, withLife bool) {
 		harm, dearest, sum, sumAlone = max(harm, with-alone), max(dearest, cost), sum+with, sumAlone+alone
 	}
 	t.Logf("FIGURE %d mixtures from seed %d on, with -with-slo=%t -off-peak-min=%d -budget=%d: %d bad minutes, alone %d; the worst has %+d; the dearest costs %+.1f %%, and without capped usage none is over %+.1f points from its report",
-		len(all), seeds[0], *withSLO, *offPeak, *budget, sum, sumAlone, harm, dearest, dearer)
+		len(all), seeds[0], v.slo, v.offPeak, v.budget, sum, sumAlone, harm, dearest, dearer)
 }
