@@ -173,6 +173,7 @@ func TestAnEventIsCheckedCreatedAndEnded(t *testing.T) {
 			}
 			p := newTab(t, l)
 			p.open(w.url)
+			p.sees("black-friday") // The status has read the events, and the next view starts from that answer.
 			p.click("nav a", "Events")
 			p.click("button", "Plan an event")
 			p.fill("Name", "failover")

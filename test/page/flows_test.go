@@ -235,7 +235,7 @@ func TestCursor(t *testing.T) {
 	p.silent()
 }
 
-// With ten thousand components, each is found at once, counts are true, and scrolling is smooth.
+// With ten thousand components, each is found at once, counts are true, and each part of the list can be reached.
 func TestManyComponents(t *testing.T) {
 	const many = 10_000
 	w := newWorld(t, setup{many: many})
@@ -299,29 +299,9 @@ func TestManyComponents(t *testing.T) {
 	p.eval(`scrollTo(0, document.documentElement.scrollHeight)`, nil)
 	p.until("the last component is there", `[...document.querySelectorAll('tr.row a')].some(a => a.textContent === 'sender')`)
 
-	// A finger on a wheel moves a hundred pixels in a frame, and the scroll bar any number.
-	for _, pixels := range []int{100, 400} {
-		var frames struct {
-			Count, Late int
-			Worst       float64
-		}
-		p.eval(`scrollTo(0, 0)`, nil)
-		worked := p.worked()
-		p.eval(fmt.Sprintf(`new Promise(done => {
-			const times = [];
-			const step = now => {
-				times.push(now);
-				scrollBy(0, %d);
-				if (times.length < 180) requestAnimationFrame(step);
-				else {
-					const gaps = times.slice(1).map((t, i) => t - times[i]);
-					done({count: gaps.length, late: gaps.filter(g => g > 25).length, worst: Math.max(...gaps)});
-				}
-			};
-			requestAnimationFrame(step);
-		})`, pixels), &frames)
-		t.Logf("scrolling by %d pixels a frame: the page works for %.1f ms a frame; %d of %d frames were late, the worst took %.0f ms",
-			pixels, (p.worked()-worked).Seconds()*1000/float64(frames.Count), frames.Late, frames.Count, frames.Worst)
+	// Rows that have left the screen are let go.
+	for place := 0; place < many; place += 500 {
+		p.scrollToRow(place)
 	}
 	var memory float64
 	p.eval(`performance.memory.usedJSHeapSize / 2 ** 20`, &memory)

@@ -171,8 +171,9 @@ export function useStill(value, still, key) {
   return held.current.value;
 }
 
-// useGet is useQuery for one path of the API. Its data is the answer's body.
+// useGet is useQuery for one path of the API. Its data is the answer's body. Views
+// with the same key start from each other's data, so these keys have their own prefix.
 export function useGet(path, options) {
-  const q = useQuery(path, (signal, previous) => client.get(path, {signal, previous}), options);
+  const q = useQuery(path && `GET ${path}`, (signal, previous) => client.get(path, {signal, previous}), options);
   return {...q, data: q.data?.body};
 }

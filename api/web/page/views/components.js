@@ -136,23 +136,19 @@ const remarks = {
 
 function List({rows, sort, remark}) {
   const body = useRef();
-  const [height, setHeight] = useState(0);
-  const [[from, to], see] = useState([0, Math.min(rows.total, 40)]);
+  const [[from, to, height], see] = useState([0, Math.min(rows.total, 40), 0]);
   const {total} = rows;
   useEffect(() => { performance.mark('usable'); }, []);
-  useLayoutEffect(() => {
-    const row = body.current.querySelector('tr.row');
-    if (row && row.offsetHeight !== height) setHeight(row.offsetHeight);
-  });
+  // Drawing does not measure again, because rows may differ in height, and then it would never end.
   useLayoutEffect(() => {
     const look = () => {
       const top = body.current.getBoundingClientRect().top;
-      const one = height || 46;
+      const one = body.current.querySelector('tr.row')?.offsetHeight || 50;
       const first = total <= few ? 0 : Math.max(0, Math.min(total, Math.floor(-top / one)) - beyond);
       const last = total <= few ? total : Math.min(total, Math.max(0, Math.ceil((innerHeight - top) / one)) + beyond);
       // Whole steps, so that not every pixel draws the list anew.
-      const next = [first - first % 4, Math.min(total, last + 4 - last % 4)];
-      see(old => (old[0] === next[0] && old[1] === next[1] ? old : next));
+      const next = [first - first % 4, Math.min(total, last + 4 - last % 4), one];
+      see(old => (old.every((value, i) => value === next[i]) ? old : next));
     };
     look();
     addEventListener('scroll', look, {passive: true});
@@ -161,7 +157,7 @@ function List({rows, sort, remark}) {
       removeEventListener('scroll', look);
       removeEventListener('resize', look);
     };
-  }, [total, height, rows.base]);
+  }, [total, remark, rows.base]);
   useEffect(() => rows.show(from, Math.min(to, total)), [from, to, total, rows.base]);
   // A row that has not changed is not drawn anew.
   const drawn = useMemo(() => new WeakMap(), [sort, remark]);

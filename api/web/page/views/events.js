@@ -4,7 +4,7 @@ import {html, useState} from '../lib.js';
 import * as client from '../client.js';
 import * as format from '../format.js';
 import {hash} from '../model.js';
-import {useWrite, useQuery, useServer} from '../data.js';
+import {useWrite, useGet, useQuery, useServer} from '../data.js';
 import {Badge, Dialog, Empty, Fact, Heading, Loaded, Missing, Progress, Time, toast} from '../ui.js';
 import {Causes, Plan, Totals, Verdict, added} from './plan.js';
 
@@ -40,13 +40,13 @@ function Pods({status, name}) {
 export function Events() {
   const server = useServer();
   const [planning, plan] = useState(false);
-  const query = useQuery('scalingevents', async signal => (await client.get('scalingevents', {signal})).body.items);
+  const query = useGet('scalingevents');
   const order = events => events.toSorted((a, b) => (a.status.phase === 'Ended') - (b.status.phase === 'Ended') || (a.status.start ?? '').localeCompare(b.status.start ?? ''));
   return html`
     <${Heading} actions=${(server.write || server.writeNamespaces.length > 0) && html`<button type="button" class="primary" onClick=${() => plan(true)}>Plan an event</button>`}>Scaling events<//>
     <p class="lead">A ScalingEvent raises the floors (minReplicas) of many workloads for a limited time, such as for a sale, a load test or an incident.</p>
     ${planning && html`<${Plan} namespace=${server.write ? '' : server.writeNamespaces[0]} close=${() => plan(false)} />`}
-    <${Loaded} query=${query} what="The events" rows=${4}>${events => (events.length === 0
+    <${Loaded} query=${query} what="The events" rows=${4}>${({items: events}) => (events.length === 0
       ? html`<div class="card"><${Empty} title="No event is planned">Before you create an event, a check shows the pods that it adds and the workloads that cannot get them.<//></div>`
       : html`<div class="card flush"><table class="list events">
         <thead><tr><th scope="col">Event</th><th scope="col">Phase</th><th scope="col">Start</th><th scope="col">Size</th><th scope="col">Pods</th><th scope="col">Workloads</th></tr></thead>
@@ -65,7 +65,7 @@ export function Events() {
 export function Event({namespace, name}) {
   const path = client.segments(namespace, name);
   // The list has an event of the installation's namespace as far as it concerns the reader's namespaces.
-  const query = useQuery(`scalingevents/${path}`, async signal => {
+  const query = useQuery(`event ${path}`, async signal => {
     const {body} = await client.get(client.query('scalingevents', {name, workloads: true}), {signal});
     return {event: body.items.find(e => e.namespace === namespace)};
   });
