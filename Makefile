@@ -233,8 +233,9 @@ measure: ## measure training, the review and the store for large fleets (at most
 load: ## put the REST API under load, also while its store is down (about 15 minutes)
 	$(GO) test -count=1 -timeout 40m -tags load -v ./test/rest $(if $(LOAD),-args $(LOAD))
 
-test-newest: ## run test-oracle and test-gitops with Kubernetes 1.NEWEST=37.3, built from its sources (about 30 minutes)
-	@GO='$(GO)' .ci/newest '$(or $(NEWEST),37.3)'
+test-newest: ## run test-oracle and test-gitops with Kubernetes 1.37, built from its sources (about 30 minutes)
+	@GO='$(GO)' .ci/newest
+	$(MAKE) test-gitops KUBERNETES=newest
 
 e2e-writer: ## check the writer of floors against the cluster's API server (at most 60 minutes)
 	@$(MAKE) cluster
@@ -244,7 +245,8 @@ e2e-manual: ## run the helm, kubectl, argo and curl lines of the manual, in each
 	@$(MAKE) cluster
 	ARGO='$(ARGO)' $(E2E) -run '^TestManual'
 
-e2e-tutorials: ## follow both tutorials as they are written, through make install and selfscale ui (about 20 minutes)
+e2e-tutorials: export KUBERNETES ?= newest
+e2e-tutorials: ## follow both tutorials as they are written, on Kubernetes 1.37, or on 1.34 with KUBERNETES= (about 20 minutes)
 	@$(MAKE) cluster
 	ARGO='$(ARGO)' $(E2E) -run '^TestTutorial'
 

@@ -29,7 +29,8 @@ tmpfs /statement tmpfs rw 0 0
 }
 
 func TestTools(t *testing.T) {
-	for _, argo := range []string{"v4.1.4", "v3.7.18"} {
+	for argo, kubernetes := range map[string]string{"v4.1.4": "newest", "v3.7.18": ""} {
+		t.Setenv("KUBERNETES", kubernetes)
 		folders := map[string]bool{}
 		for _, tool := range tools(argo) {
 			if folders[tool.folder()] {

@@ -27,7 +27,8 @@
 // The node has a network namespace of its own; the machine
 // reaches its pods and services by their addresses.
 //
-// $ARGO chooses the version of Argo Workflows. MinIO is at minio.argo:9000, which is
+// $ARGO chooses the version of Argo Workflows. With KUBERNETES=newest, the control plane and
+// kubectl are those of tools/kubernetes-newest. MinIO is at minio.argo:9000, which is
 // 10.96.0.90, and the Argo server at argo-server.argo:2746, which is 10.96.0.91. The
 // cluster's DNS knows no names but those of the cluster.
 package main
@@ -136,6 +137,9 @@ func newCluster(argo string) (*cluster, error) {
 	}
 	if !strings.HasPrefix(argo, "v3.") && !strings.HasPrefix(argo, "v4.") {
 		return nil, fmt.Errorf("ARGO must be a version of Argo Workflows like %s, but is %q", defaultArgo, argo)
+	}
+	if chosen := os.Getenv("KUBERNETES"); chosen != "" && chosen != "newest" {
+		return nil, fmt.Errorf("KUBERNETES must be newest for %s, or empty for %s, but is %q", newestVersion, kubernetesVersion, chosen)
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {

@@ -20,8 +20,9 @@ import (
 // Versions of what the cluster runs. Argo's is chosen by the user.
 const (
 	kubernetesVersion    = "v1.34.3"
-	etcdVersion          = "v3.6.4" // as tools/kubernetes/go.mod requires it
-	metricsServerVersion = "v0.8.0" // as tools/kubernetes/go.mod requires it
+	newestVersion        = "v1.37.3" // as tools/kubernetes-newest/go.mod requires it
+	etcdVersion          = "v3.6.4"  // as tools/kubernetes/go.mod requires it
+	metricsServerVersion = "v0.8.0"  // as tools/kubernetes/go.mod requires it
 	metricsServerPackage = "sigs.k8s.io/metrics-server/cmd/metrics-server"
 	// MinIO's last version. The module proxy has its releases only by the names of their commits.
 	minioVersion   = "v0.0.0-20260212201848-7aac2a2c5b7c"
@@ -77,14 +78,12 @@ func (b toolbox) path(t tool) string {
 
 // tools lists what a cluster with this version of Argo needs.
 func tools(argo string) []tool {
-	stamp := "-X k8s.io/component-base/version.gitVersion=" + kubernetesVersion
 	var all []tool
 	for _, program := range [][2]string{
 		{"kubectl", "client"}, {"kube-apiserver", "server"}, {"kube-controller-manager", "server"},
 		{"kube-scheduler", "server"}, {"kubelet", "node"}, {"kube-proxy", "node"},
 	} {
-		name, packaged := program[0], conda("kubernetes-"+program[1], kubernetesVersion, program[0])
-		all = append(all, tool{name: name, version: kubernetesVersion, pkg: "k8s.io/kubernetes/cmd/" + name, module: "kubernetes", ldflags: stamp, prebuilt: packaged})
+		all = append(all, kubernetesProgram(program[0], program[1]))
 	}
 	all = append(all, tool{name: "etcd", version: etcdVersion, pkg: "go.etcd.io/etcd/server/v3", module: "kubernetes", prebuilt: debianEtcd})
 	module := argoModule(argo)
@@ -98,6 +97,17 @@ func tools(argo string) []tool {
 		tool{name: "helm", version: helmVersion, pkg: helmPackage, module: "../../chart", ldflags: "-X helm.sh/helm/v3/internal/version.version=" + helmVersion,
 			prebuilt: conda("kubernetes-helm", "v3.19.0", "helm")},
 		tool{name: "helm4", version: helm4Version, pkg: "./cmd/helm", sources: helm4Module, prebuilt: conda("kubernetes-helm", helm4Version, "helm")})
+}
+
+// kubernetesProgram returns a program of Kubernetes' client, server or node. With KUBERNETES=newest
+// only the node keeps its version, because a kubelet may be three releases behind the API server.
+func kubernetesProgram(name, part string) tool {
+	t := tool{name: name, pkg: "k8s.io/kubernetes/cmd/" + name, version: newestVersion, module: "kubernetes-newest"}
+	if os.Getenv("KUBERNETES") != "newest" || part == "node" {
+		t.version, t.module, t.prebuilt = kubernetesVersion, "kubernetes", conda("kubernetes-"+part, kubernetesVersion, name)
+	}
+	t.ldflags = "-X k8s.io/component-base/version.gitVersion=" + t.version
+	return t
 }
 
 // named returns the tools with these names, of the cluster's own and those that only some tests need.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -46,15 +47,28 @@ func newCluster(t *testing.T) cluster {
 		}
 	}
 	c.own = c.kubeconfig == harness
-	argo := cmp.Or(os.Getenv("ARGO"), "v*")
-	for name, version := range map[string]string{"kubectl": "v*", "helm": "v*", "helm4": "v*", "argo": argo} {
+	for _, name := range clients {
 		c.programs[name] = name
-		if built, _ := filepath.Glob(filepath.Join(cache, "self-scaling", "bin", name+"-"+version, name)); len(built) > 0 {
-			c.programs[name] = built[len(built)-1]
+	}
+	if c.own {
+		path, err := clientFolders()
+		if err != nil {
+			t.Fatalf("go run ./test/cluster path %s: %v", strings.Join(clients, " "), err)
+		}
+		for i, folder := range filepath.SplitList(strings.TrimSpace(string(path))) {
+			c.programs[clients[i]] = filepath.Join(folder, clients[i])
 		}
 	}
 	return c
 }
+
+// clients are the programs that the tests run. For your own cluster, they must be in the PATH.
+var clients = []string{"kubectl", "helm", "helm4", "argo"}
+
+// clientFolders asks the test cluster where it keeps the clients that fit its versions.
+var clientFolders = sync.OnceValues(func() ([]byte, error) {
+	return exec.Command("go", append([]string{"run", "../cluster", "path"}, clients...)...).Output()
+})
 
 // run runs a program against the cluster and returns what it writes.
 func (c cluster) run(ctx context.Context, stdin, program string, args ...string) (string, error) {
