@@ -94,6 +94,8 @@ func TestServersAsTheyAreRun(t *testing.T) {
 		{"local-and-remote", []recorded{{name: a, owner: "api"}, {name: b, owner: "api", labels: `,cluster="b"`}}, "", 0, 0, "--prometheus-label cluster=-"},
 	}
 	start := time.Now().UTC().Add(-24 * time.Hour).Truncate(step)
+	// The limit of points refuses every first chunk. It allows a single bucket with the minutes around
+	// it, which are 56 at the longest scrape interval.
 	prometheustest.Each(t, prometheustest.Blocks(t, func(w *bufio.Writer) {
 		for _, tt := range shapes {
 			for _, p := range tt.pods {
@@ -126,5 +128,5 @@ func TestServersAsTheyAreRun(t *testing.T) {
 				t.Errorf("%s: requests %v, %v; want %v", tt.name, requests, err, tt.request)
 			}
 		}
-	}, "-search.maxPointsPerTimeseries=50", "-search.maxUniqueTimeseries=24")
+	}, "-search.maxPointsPerTimeseries=60", "-search.maxUniqueTimeseries=24")
 }
