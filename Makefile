@@ -7,11 +7,14 @@ LDFLAGS := -s -w -X main.version=$(VERSION)
 # All targets compile with the same flags, and .ci/tier reads these two lines, so each package is
 # compiled once. Tests are built as what ships is: without C, without this machine's paths and
 # without what only debuggers read. make lint vets them. The compiler is faster if it collects its
-# garbage late. To debug, use go test itself, or make test GOFLAGS=.
+# garbage late, and if it does not inline (-l) in the large generated libraries of Kubernetes, Argo
+# and Arrow. To debug, use go test itself, or make test GOFLAGS=.
 export CGO_ENABLED := 0
-export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false -ldflags=-w -vet=off '-toolexec=env GOGC=off GOMEMLIMIT=1500MiB'
+export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false '-gcflags=k8s.io/...=-dwarf=false -l' '-gcflags=github.com/argoproj/...=-dwarf=false -l' '-gcflags=github.com/apache/arrow/go/v15/arrow/compute/...=-dwarf=false -l' -ldflags=-w -vet=off '-toolexec=env GOGC=off GOMEMLIMIT=1500MiB'
 # .goreleaser.yaml alone says how the files of a release are built, and they name their commit.
 snapshot release sbom: GOFLAGS :=
+# What is installed in a cluster is inlined everywhere, because the last -gcflags wins.
+install: GOFLAGS += -gcflags=all=-dwarf=false
 
 # go test for a target with a filter. It fails if that matches no test.
 FILTERED := '$(CURDIR)/.ci/filtered' $(GO) test
@@ -148,7 +151,7 @@ fuzz: ## run every fuzz target for FUZZTIME=10s (at most 30 minutes)
 test-oracle: ## compare our model of the HPA with Kubernetes' own code (at most 30 minutes)
 	cd test/hpaoracle && $(GO) test -count=1 -timeout 30m ./...
 
-test-prometheus: ## read weeks of usage from Debian's Prometheus 2 and 3 and VictoriaMetrics (at most 30 minutes)
+test-prometheus: ## read weeks of usage from Debian's Prometheus 2 and 3 and VictoriaMetrics (about 2 minutes)
 	PATH="$$($(GO) run ./test/cluster prometheus):$$PATH" $(FILTERED) -count=1 -tags prometheus -v -run '^TestServer' ./controller/cluster/prometheus ./cmd/selfscale/internal/report
 
 test-release: ## run GoReleaser for a tag, against a stand-in for GitHub (about 6 minutes)
@@ -217,11 +220,11 @@ test-crossing: ## cross modes, events, pauses, restarts and refusals at random, 
 # Each line is one run, and two run at once. One that fails stops no other.
 NEW ?= 3001-3100
 BOTH := -with-slo -off-peak-min 3
-test-settings: ## run 200 mixtures and the seeds NEW=3001-3100 without and with slo and an off-peak minimum, and 20 with a budget of 20 (about 90 minutes)
+test-settings: ## run 200 mixtures and the seeds NEW=3001-3100 without and with slo and an off-peak minimum, and 20 with a budget of 20 (about 65 minutes)
 	printf '%s\n' '$(NEW) $(BOTH)' '$(NEW)' '0-99 $(BOTH)' '0-99' '100-199 $(BOTH)' '100-199' '1001-1020 $(BOTH) -budget 20' '1001-1020 -budget 20' | \
 		GOGC=200 xargs -L 1 -P 2 $(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithMixtures$$' ./cmd/selfscale/internal/serve -args -seeds
 
-test-slo: ## measure the setting slo in the closed loop, on the demo's workloads (about 22 minutes)
+test-slo: ## measure the setting slo in the closed loop, on the demo's workloads (about 18 minutes)
 	$(FILTERED) -count=1 -timeout 3h -tags closedloop -v -run '^TestClosedLoopWithSLO' ./cmd/selfscale/internal/serve -args -slo 1 -long $(LOOP)
 
 test-report: ## measure selfscale report on two weeks of WORKLOADS=25 in Prometheus (at most 2 hours)
