@@ -32,8 +32,8 @@ TAGS := apiserver,closedloop,compat,demo,e2e,gitops,load,measure,minio,nginx,pag
 # The modules that make lint checks.
 LINTED ?= . test/gitops charts/images test/page test/chart test/crd
 
-# The packages that make test runs, and flags for go test.
-PKG := ./...
+# The packages that make test runs, and flags for go test. With -short, slow scenarios run only a quick case.
+PKG := -short ./...
 
 # Where the demonstration writes, and how long each fuzz target runs.
 OUT ?= selfscale-demo
@@ -50,7 +50,7 @@ E2E := $(FILTERED) -count=1 -timeout 60m -parallel 5 -tags e2e $(VERBOSE) ./test
 BYHAND := ^Test(Manual|Queues|Faults|UpgradeFromReleases|Scale|Balance|Latency|Tutorial|OffPeak|SLO|Events)
 
 .DEFAULT_GOAL := help
-.PHONY: help help-all demo build install verify test lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-argocd test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-settings test-slo test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-off-peak e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
+.PHONY: help help-all demo build install verify test test-all lint lint-python test-compat test-chart test-closed-loop test-demo test-gitops test-minio test-page test-schemathesis cluster images-twice e2e cluster-down test-writes test-tenants test-argocd test-standalone test-race fuzz test-oracle test-prometheus test-release systems test-pause test-events test-obstacles test-life test-patches test-settings test-slo test-report measure load test-newest e2e-writer e2e-manual e2e-tutorials e2e-events e2e-faults e2e-upgrade e2e-latency e2e-off-peak e2e-queues e2e-balance e2e-scale test-modules images bench compare-chronos vulncheck sbom generate snapshot release clean test-defaults test-ceiling test-crossing test-nginx test-versity
 
 ##@ Everyday
 
@@ -82,8 +82,11 @@ verify: ## run the gate, which every change must pass
 
 ##@ The gate: .ci/run runs these for every change
 
-test: ## run the tests that need neither network nor server, or only those of PKG=./autoscaler/replicas
-	$(GO) test $(PKG)
+test: ## run the quick tests, which need neither network nor server, or all tests of PKG=./autoscaler/replicas
+	GOGC=400 $(GO) test $(PKG)
+
+test-all: ## run make test with its slow scenarios, too
+	$(MAKE) test PKG=./...
 
 lint: ## check form: gofmt, vet, staticcheck, go.mod, import arrows
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -142,7 +145,7 @@ cluster-down: ## stop that cluster and remove all but its programs
 
 ##@ The long tier: .ci/long runs these, or only those that it is given
 
-test-race: ## run make test under the race detector, or only the packages RACED (at most 60 minutes)
+test-race: ## run make test-all under the race detector, or only the packages RACED (at most 60 minutes)
 	CGO_ENABLED=1 $(GO) test -race -timeout 60m $(or $(RACED),./...)
 
 fuzz: ## run every fuzz target for FUZZTIME=10s (at most 30 minutes)

@@ -16,6 +16,9 @@ import (
 // A disk that is full is a small file system of the command's own, which nobody
 // else sees.
 func TestADiskThatIsFull(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for a minute of retries; exit_codes.txt in internal/cli has a quick case")
+	}
 	dir := t.TempDir()
 	file := filepath.Join(dir, "usage.csv")
 	if err := os.WriteFile(file, usageCSV(usage()), 0o666); err != nil {

@@ -205,6 +205,9 @@ const inShadow = "crane/input12"
 
 // The clock of the demo server runs, so its samples are compared without their numbers.
 func TestSamplesOfTheDemoServerAreRealOutput(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs a server for simulated days; the samples of reports are a quick case")
+	}
 	t.Parallel()
 	dir := t.TempDir()
 	server, greeting := serveDemo(t, dir)

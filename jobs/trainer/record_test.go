@@ -145,6 +145,9 @@ func TestTheSameDatasetAndSeedGiveTheSameFiles(t *testing.T) {
 		{"on four processors", forwards, 4},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			if testing.Short() && tt.name != "the shards in another order" {
+				t.Skip("make test-all runs the other cases")
+			}
 			if tt.processors > 0 {
 				defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(tt.processors))
 			}

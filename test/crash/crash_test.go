@@ -78,6 +78,9 @@ func (p *programs) steps() []step {
 }
 
 func TestStepsThatAreKilledAndBegunAnewLeaveTheSameBytes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it builds five programs; TestKill in store/artifact/filebucket is a quick case")
+	}
 	p := build(t)
 	calm := newStore(t)
 	took := make([]time.Duration, len(p.steps()))

@@ -43,7 +43,7 @@ func TestBucket(t *testing.T, open Open) {
 	t.Run("a listing tells sizes and times", func(t *testing.T) { testListInfo(t, open(t)) })
 	t.Run("a bad key is refused", func(t *testing.T) { testBadKeys(t, open(t)) })
 	t.Run("a call with an ended context does nothing", func(t *testing.T) { testCancelled(t, open(t)) })
-	t.Run("of 16 writers of a key exactly one wins, a thousand times", func(t *testing.T) { testRace(t, open(t), 1000, 16) })
+	t.Run("of 16 writers of a key exactly one wins, a thousand times", func(t *testing.T) { testRace(t, open(t), repeats(1000), 16) })
 	t.Run("a reader sees the old object or the new one, whole", func(t *testing.T) { testNothingTorn(t, open(t)) })
 	t.Run("objects come and go beside each other", func(t *testing.T) { testComeAndGo(t, open(t)) })
 	t.Run("any sequence of calls does what a map would do", func(t *testing.T) { testModel(t, open(t)) })
@@ -479,4 +479,12 @@ func keys(t testing.TB, b artifact.Bucket, prefix string) []string {
 		return true
 	}))
 	return all
+}
+
+// repeats returns how often a race is run: n times, or a tenth of that with -short.
+func repeats(n int) int {
+	if testing.Short() {
+		return n / 10
+	}
+	return n
 }

@@ -349,7 +349,7 @@ func testSuperseded(t *testing.T, b artifact.Bucket) {
 }
 
 func testConcurrentAdvances(t *testing.T, b artifact.Bucket) {
-	const writers, advances = 8, 50
+	writers, advances := 8, repeats(50)
 	s := artifact.New(b, artifact.Options{})
 	var g errgroup.Group
 	for w := range writers {
@@ -379,7 +379,7 @@ func testConcurrentAdvances(t *testing.T, b artifact.Bucket) {
 	must(t, g.Wait())
 	latest, err := s.Latest(t.Context(), schemas.SamplesHead)
 	must(t, err)
-	if count := latest.Manifest.Labels["count"]; latest.Number != writers*advances || count != fmt.Sprint(writers*advances) {
+	if count := latest.Manifest.Labels["count"]; latest.Number != uint64(writers*advances) || count != fmt.Sprint(writers*advances) {
 		t.Errorf("after %d advances the head has number %d and the count %s", writers*advances, latest.Number, count)
 	}
 	child := latest

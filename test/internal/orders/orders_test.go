@@ -38,12 +38,15 @@ func serve(t *testing.T, admitted bool) *rest.Config {
 
 // Half of the orders have admission.
 func TestAReleaseLeavesTheLastManifest(t *testing.T) {
-	const batch = 100
-	for first := uint64(0); first < *count; first += batch {
+	batch, count := uint64(100), *count
+	if testing.Short() {
+		batch, count = batch/10, count/10
+	}
+	for first := uint64(0); first < count; first += batch {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {
 			admitted := first/batch%2 == 1
 			config := serve(t, admitted)
-			for seed := first; seed < min(first+batch, *count); seed++ {
+			for seed := first; seed < min(first+batch, count); seed++ {
 				orders.Play(t, config, "default", admitted, seed)
 			}
 		})

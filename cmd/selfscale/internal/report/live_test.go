@@ -66,6 +66,9 @@ func TestPatchesOfAClusterComeFromItsObjects(t *testing.T) {
 		"Prometheus alone, with two containers":      {withContainers(t, false, "a", "agent"), false, false, "", "Pass the manifest with --hpa"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if testing.Short() && name != "the API server, beside an injected sidecar" {
+				t.Skip("make test-all runs the other cases")
+			}
 			t.Setenv("XDG_CACHE_HOME", t.TempDir())
 			api := clustertest.New(t, clustertest.Kinds()...)
 			api.Load("kubectl", objects)

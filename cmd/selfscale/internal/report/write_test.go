@@ -204,6 +204,9 @@ func TestRequestsFallOnlyWithEvidenceAndTheirObject(t *testing.T) {
 		"an injected container":                       {sizes + ",component,container", always("2,4Gi,1Gi,0,web,agent"), []string{deployment(app)}, same, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if testing.Short() && name != "all is known" && name != "a kill this morning" {
+				t.Skip("make test-all runs the other cases")
+			}
 			w := write(t, idlePods(t, tt.header, tt.rest), append(tt.manifests, hpaOn(3, onCPU))...)
 			w.wantPatched(t, tt.manifests[0], tt.want)
 			if !strings.Contains(w.said, tt.said) {
