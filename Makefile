@@ -197,7 +197,7 @@ test-events: ## run ScalingEvents for 200 workloads on a real API server, with a
 test-obstacles: ## compare the checks and statuses of events with the pods of 50 seeded clusters (about 7 minutes)
 	tools="$$($(GO) run ./test/cluster path):$$($(GO) run ./test/cluster path kube-scheduler):$$(dirname "$$($(GO) run ./test/cluster kwok)")" && cd test/gitops && PATH="$$tools:$$PATH" $(FILTERED) -count=1 -timeout 60m -tags gitops -v -run InSeededClusters . -args -seeds 50 -first-seed '$(or $(SEED),0)'
 
-test-life: ## run the closed loop with all kinds of pods, and with rollouts, outages and incidents (about 10 minutes)
+test-life: ## run the closed loop with all kinds of pods, and with rollouts, outages and incidents (about 20 minutes)
 	$(MAKE) test-closed-loop LOOP='-long -life .'
 
 test-patches: ## try the patches of the report for 500 generated workloads on a real API server (about 2 minutes)

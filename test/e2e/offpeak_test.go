@@ -24,18 +24,21 @@ func TestOffPeakMinimumReturns(t *testing.T) {
 	r, began := newRelease(t, c), time.Now().UTC()
 	// A run looks 45 minutes ahead of its data, or an hour if that is some minutes old. So the first runs do not see this load.
 	load := began.Add(75 * time.Minute).Truncate(schemas.DefaultStep)
-	idle := func(time.Time) float64 { return .005 }
-	url := r.prometheus(t, 5, series{"shop", "deployed", idle}, series{"shop", "paused", idle}, series{"shop", "rising", func(at time.Time) float64 {
+	// On a busy machine, three idle pods use up to 0.03 cores. That must fit into one pod, or the lowering rightly ends.
+	const request = .06
+	idle, end := func(time.Time) float64 { return .005 }, began.Truncate(time.Minute)
+	past := r.history(t, request, end.AddDate(0, 0, -5), end.Add(2*time.Hour), series{"shop", "deployed", idle}, series{"shop", "paused", idle}, series{"shop", "rising", func(at time.Time) float64 {
 		if (at.Sub(load)+7*24*time.Hour)%(24*time.Hour) < time.Hour {
-			return 2.2 * requestCores
+			return 2.2 * request
 		}
 		return .005
 	}})
+	url := startPrometheus(t, past, "global: {}\n")
 	// The table is that of today, so that the controller does not replace it with its own choice.
 	table, chosen := results.Table{Day: began.Truncate(24 * time.Hour)}, schemas.Outcome{Target: utilization / 100., Hours: 250, OffPeakMargin: 1.25}
 	var all []workload
 	for _, name := range []string{"deployed", "paused", "rising"} {
-		all = append(all, workload{name: name, cpu: fmt.Sprint(requestCores), hpas: 1, minReplicas: 3, load: "-base=.001 -peak=.001", policy: "offPeakMinReplicas: 1"})
+		all = append(all, workload{name: name, cpu: fmt.Sprint(request), hpas: 1, minReplicas: 3, load: "-base=.001 -peak=.001", policy: "offPeakMinReplicas: 1"})
 		table.Of(schemas.ComponentID{Namespace: r.namespace, Service: "shop", Component: name}).Choice = &schemas.Choice{
 			Days: 7, Alone: schemas.Outcome{Target: chosen.Target, Hours: 500}, Floor: chosen, Best: chosen, OffPeakMin: 1,
 		}
