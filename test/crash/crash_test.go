@@ -79,7 +79,7 @@ func (p *programs) steps() []step {
 
 func TestStepsThatAreKilledAndBegunAnewLeaveTheSameBytes(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it builds five programs; TestKill in store/artifact/filebucket is a quick case")
+		t.Skip("it runs the pipelines many times; TestKill in store/artifact/filebucket is a quick case")
 	}
 	p := build(t)
 	calm := newStore(t)
